@@ -18,6 +18,9 @@ describeOnKubeadm('etcd as static pods', () => {
   const manifest = '/etc/kubernetes/manifests/etcd.yaml'
   const next = '/etc/kubernetes/quorate/etcd.yaml'
   const sh = (host: string, script: string): Promise<string> => shell(world.lab, host, script)
+  /** Edits the manifest elsewhere and renames it. The kubelet would take the temporary file of `sed -i` for another pod. */
+  const edit = (host: string, change: string): Promise<string> =>
+    sh(host, `sed '${change}' ${manifest} >/etc/kubernetes/edited && mv /etc/kubernetes/edited ${manifest}`)
   const run = (runbook: string, inputs: Inputs) => world.start(runbook, { cluster: 'demo', ...inputs })
 
   beforeAll(async () => {
@@ -67,7 +70,7 @@ describeOnKubeadm('etcd as static pods', () => {
       const setting = 'quota-backend-bytes=3000000000'
       const changing = await run('etcd-reconfigure', { settings: [setting], soak: '1s' })
       await begun(changing, `members[${first}]/stop`)
-      await sh(last, `sed -i 's/^  name: etcd$/&\\n  # theirs/' ${manifest}`)
+      await edit(last, 's/^  name: etcd$/&\\n  # theirs/')
       await changing.result()
       return sh(last, `grep -e theirs -e quota ${manifest}`)
     })
@@ -80,7 +83,8 @@ describeOnKubeadm('etcd as static pods', () => {
     const { act, environment } = actingOn(world.lab.inventory)
     try {
       await act('etcd.config.set', { host: 'h1', settings: { 'snapshot-count': '20000' } })
-      const edited = await sh('h1', `sed -i 's/^status.*/# theirs/' ${manifest}; cat ${manifest}`)
+      await edit('h1', 's/^status.*/# theirs/')
+      const edited = await sh('h1', `cat ${manifest}`)
       await expect(act('service.stop', { host: 'h1' })).rejects.toThrow(
         /somebody changed .*Nothing was changed/,
       )

@@ -15,7 +15,7 @@ import { clusterNow, untilSound } from '../../support/membership.ts'
 describeOnHosts('an upgrade or a downgrade', () => {
   let world: HostsWorld
   beforeAll(async () => {
-    const environment = { ETCD_ENABLE_V2: 'true' }
+    const environment = { ETCD_ENABLE_V2: 'true', ETCD_V2_DEPRECATION: 'not-yet' }
     world = await startHostsWorld({ version: '3.5', versions: ['3.6', '3.7'], spares: 0, environment })
   }, 240_000)
   afterAll(() => world?.close(), 60_000)
@@ -36,7 +36,11 @@ describeOnHosts('an upgrade or a downgrade', () => {
 
   test.each([
     ['of two minor versions', '3.7', /one minor version at a time: demo runs 3\.5/],
-    ['with a flag that etcd 3.6 does not accept', '3.6', /does not accept --enable-v2=true: .*not defined/],
+    [
+      'with a setting that etcd 3.6 does not accept',
+      '3.6',
+      /does not accept --v2-deprecation=not-yet: invalid/,
+    ],
     ['with keys in the v2 store', '3.6', /keys of the v2 store in its log, and they crash etcd 3\.6/],
   ])(
     '%s is refused before anything changes',
@@ -96,7 +100,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
     const { lost } = await whileWriting(world, async (writer) => {
       const [, second = '', third = ''] = await restartOrder(world)
       const run = await upgrade('3.6')
-      await begun(run, `members[${second}]/well`)
+      await begun(run, `members[${second}]/now`)
       await world.lab.kill(hostOf(third))
       const { failure, offers } = await waitingOf(run)
       expect(failure.message).toMatch(new RegExp(`${third} does not answer`))
