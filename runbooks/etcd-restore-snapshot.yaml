@@ -174,7 +174,7 @@ steps:
             Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
 
   # No old member may run once the new cluster starts. This includes members that still run without a quorum.
-  # Each host restores the snapshot meanwhile, beside its data.
+  # Each host restores the snapshot meanwhile, beside its data. If that fails, the restore below does it again.
   - id: ready
     name: fence every old member, and restore the snapshot beside its data
     parallel:
@@ -226,6 +226,7 @@ steps:
               initialCluster: '${{ steps.plan.initialCluster }}'
               revision: '${{ steps.snapshot.revision }}'
               bumpBy: '${{ vars.bumpBy }}'
+            onFailure: continue
 
   - id: restore
     forEach: steps.plan.seats

@@ -24,7 +24,8 @@ export function restoreToken({ run }: Run): string {
 
 /** Returns the command that restores a snapshot beside the data directory, unless that was done. */
 export function stageArgv(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore): readonly string[] {
-  return ['sh', '-c', stageScript, 'stage', ...wordsFor(context, layout, snapshot)]
+  const words = wordsFor(context, layout, snapshot, earlyPaths(context, layout))
+  return ['sh', '-c', stageScript, 'stage', ...words]
 }
 
 /**
@@ -36,29 +37,39 @@ export function restoreArgv(
   layout: EtcdLayout,
   snapshot: SnapshotToRestore & { readonly owner: string },
 ): readonly string[] {
-  const words = [asidePrefix(layout.dataDir, context.run), snapshot.owner]
-  return ['sh', '-c', restoreScript, 'restore', ...wordsFor(context, layout, snapshot), ...words]
+  const words = wordsFor(context, layout, snapshot, stagedPaths(context, layout))
+  const more = [...earlyPaths(context, layout), asidePrefix(layout.dataDir, context.run), snapshot.owner]
+  return ['sh', '-c', restoreScript, 'restore', ...words, ...more]
 }
 
-/**
- * Returns the directory where a run restores a snapshot, and the one for its log if that is outside of the data, else "".
- */
-export function stagedPaths({ run }: Run, layout: EtcdLayout): readonly [data: string, log: string] {
+/** A directory for restored data, and the one for its log if that is outside of the data, else "". */
+type Places = readonly [data: string, log: string]
+
+function stagedPaths({ run }: Run, layout: EtcdLayout): Places {
   const { dataDir } = layout
-  return [
-    `${dirname(dataDir)}/.quorate-restore-${run.key}`,
-    logWords(layout, dataDir, stagingPath(dataDir, run))[1],
-  ]
+  const [, log] = logWords(layout, dataDir, stagingPath(dataDir, run))
+  return [`${dirname(dataDir)}/.quorate-restore-${run.key}`, log]
 }
 
-function wordsFor(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore): readonly string[] {
+/** Returns where `stageArgv` restores a snapshot. If a host was lost meanwhile, that may go on during the restore. */
+export function earlyPaths(context: Run, layout: EtcdLayout): Places {
+  const [data, log] = stagedPaths(context, layout)
+  return [`${data}.early`, log && `${log}.early`]
+}
+
+function wordsFor(
+  context: Run,
+  layout: EtcdLayout,
+  snapshot: SnapshotToRestore,
+  places: Places,
+): readonly string[] {
   const { binDir, dataDir } = layout
   const { path, member, initialCluster, revision, bumpBy } = snapshot
   const status = revision > 0 ? JSON.stringify({ revision }) : ''
   return [
     ...[binDir, path, status, member, initialCluster, restoreToken(context), peerUrl(layout), String(bumpBy)],
     ...[context.run.key, madeByFile, dataDir, ...logWords(layout, dataDir, dataDir).slice(1)],
-    ...[...stagedPaths(context, layout), logWithin(layout)],
+    ...[...places, logWithin(layout)],
   ]
 }
 
@@ -75,9 +86,10 @@ fail() { echo "$1" >&2; exit 85; }
 ${snapshotFunctions}
 ${freeFunction}
 umask 077
+made="made $member $peer $bump $cluster $token $snapshot"
+is_made() { [ "$(tail -n 1 "$1/$mark" 2>/dev/null)" = "$made" ] && [ -d "${'$'}{2:-$1}" ]; }
 stage() {
-  made="made $member $peer $bump $cluster $token $snapshot"
-  if [ "$(tail -n 1 "$staged/$mark" 2>/dev/null)" = "$made" ] && [ -d "${'$'}{staged_log:-$staged}" ]; then return; fi
+  ! is_made "$staged" "$staged_log" || return 0
   [ -f "$snapshot" ] || fail "there is no $snapshot"
   status=${'$'}{status:-$(snapshot_status "$snapshot")} || fail 'etcdutl cannot read the snapshot'
   size=$(bytes_of "$snapshot")
@@ -111,7 +123,7 @@ trap - EXIT
 
 /** The data directory gets its final name first. If the script is interrupted then, a retry moves the log as well. */
 const restoreScript = String.raw`${stageFunction}${ownerFunction}
-aside=$1 owner=$2
+early=$1 early_log=$2 aside=$3 owner=$4
 if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" = "$run" ]; then
   [ -z "$log" ] || [ ! -d "$staged_log" ] || mv "$staged_log" "$log" || exit 1
   grep -q '^status ' "$data/$mark" || echo "status ${'$'}{status:-$(snapshot_status "$snapshot")}"
@@ -119,6 +131,11 @@ if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" = "$run" ]; then
   exit 0
 fi
 [ -z "$log" ] || [ ! -d "$log" ] || rmdir "$log" || fail "$log is not empty"
+if is_made "$early" "$early_log"; then
+  rm -rf "$staged" ${'$'}{staged_log:+"$staged_log"} || exit 1
+  mv "$early" "$staged" || exit 1
+  [ -z "$early_log" ] || mv "$early_log" "$staged_log" || exit 1
+fi
 stage
 for old in "$data" "$aside"*; do
   [ -d "$old" ] && owner=$(owner_of "$old")

@@ -3,7 +3,7 @@ import { defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { refuseWhereQuorumIsKept } from './fence.ts'
-import { stageArgv, stagedPaths } from './restore-script.ts'
+import { stageArgv, earlyPaths } from './restore-script.ts'
 
 /** The inputs of both actions that restore a snapshot. */
 export const snapshotForMember = {
@@ -44,6 +44,6 @@ export const stageSnapshot = defineAction({
     const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
     const argv = stageArgv(context, layout, asked)
     await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
-    return { path: stagedPaths(context, layout)[0] }
+    return { path: earlyPaths(context, layout)[0] }
   },
 })

@@ -11,7 +11,7 @@ import { jobKey } from '../action/job-key.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { copyDirectory } from '../host/copy/copy.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import { stagedPaths } from './restore-script.ts'
+import { earlyPaths } from './restore-script.ts'
 
 export const snapshotDistribute = defineAction({
   name: 'snapshot.distribute',
@@ -135,7 +135,7 @@ export const snapshotDiscard = defineAction({
     const { etcd } = clusterNamed(context.inventory, cluster)
     const removed = hosts.map(async (name) => {
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
-      await discard(context.host(name), context, layout && stagedPaths(context, layout))
+      await discard(context.host(name), context, layout && earlyPaths(context, layout))
       return `${name}:${receivedIn(context.host(name), context)}`
     })
     return { removed: await Promise.all(removed) }
