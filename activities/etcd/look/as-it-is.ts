@@ -3,9 +3,10 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
-import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
+import type { HashVerdict } from '../client/compare-hashes.ts'
 import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
+import { recentHashes } from './recent-hashes.ts'
 
 /**
  * Inspects a cluster while its membership changes. Asks each member on the host that its peer URL names, because the
@@ -64,38 +65,11 @@ export async function inspectWithData(
   const look = () => inspectAsItIs(context, name, tolerate)
   const seen = await look()
   const startMs = performance.now()
-  const held = await recentHashes(context, name, seen)
+  const voters = seen.members
+    .filter(({ id, reachable, isLearner }) => id !== '' && reachable && !isLearner)
+    .map(({ name: member, host, id }) => ({ member, host, id }))
+  const held = await recentHashes(context, name, voters)
   return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }
 }
 
 const freshMs = 200
-
-interface CachedHashes {
-  readonly voters: string
-  readonly held: HashVerdict
-  readonly expiresMs: number
-}
-
-const cache = new Map<string, CachedHashes>()
-
-/**
- * Compares the voters' hashes, or returns the cached result. A member accepts no writes while it reads its store, so
- * the result "same" stays in the cache for twenty times as long as the comparison took.
- */
-async function recentHashes(
-  context: ActionContext,
-  name: string,
-  { members }: Inspection,
-): Promise<HashVerdict> {
-  const holders = members.filter(({ id, reachable, isLearner }) => id !== '' && reachable && !isLearner)
-  const key = `${context.inventory.file}\0${name}`
-  const voters = holders.map(({ id }) => id).join(' ')
-  const cached = cache.get(key)
-  if (cached?.voters === voters && performance.now() < cached.expiresMs) return cached.held
-  const startMs = performance.now()
-  const asked = holders.map((view) => ({ member: view.name, host: view.host }))
-  const held = await compareHashes(context.cluster(name), asked, { signal: context.signal })
-  const nowMs = performance.now()
-  if (held.outcome === 'same') cache.set(key, { voters, held, expiresMs: nowMs + 20 * (nowMs - startMs) })
-  return held
-}

@@ -5,9 +5,10 @@ import type { AlarmKind } from '../client/answers.ts'
 import { assess } from './assess.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
-import { compareHashes } from '../client/compare-hashes.ts'
+import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { withData } from './judge-data.ts'
+import { freshHashes, type Voter } from './recent-hashes.ts'
 import { supposedInspection } from './supposed-inspection.ts'
 import { sweep, sweepStatus, type Seating, widestLag } from '../client/sweep.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -46,6 +47,7 @@ export const inspect = defineAction({
   run: ({ cluster, ...asked }, context) =>
     inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
       ...asked,
+      compare: (voters) => freshHashes(context, cluster, voters),
       signal: context.signal,
     }),
 })
@@ -55,6 +57,8 @@ interface Asked extends CallOptions {
   readonly maxLag?: number
   readonly hash?: boolean
   readonly tolerate?: readonly AlarmKind[]
+  /** Compares the hashes. By default the result is not kept for the guards. */
+  readonly compare?: (voters: readonly Voter[]) => Promise<HashVerdict>
 }
 
 /** Inspects a cluster. Throws `InputError` if `at` contains an unknown member or host. */
@@ -63,7 +67,7 @@ export async function inspectCluster(
   etcd: EtcdCluster,
   asked: Asked = {},
 ): Promise<Inspection> {
-  const { at = {}, maxLag = 100, hash = true, tolerate = [], ...options } = asked
+  const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
   for (const [member, host] of Object.entries(at)) {
     hostOfMember(cluster, member)
     layoutOn(cluster, host)
@@ -80,8 +84,10 @@ export async function inspectCluster(
   const seats = await look()
   if (!hash) return assess({ ...judged, seats })
   const startMs = performance.now()
-  const voters = seats.filter(({ status }) => status && !status.isLearner)
-  const held = await compareHashes(etcd, voters, options)
+  const voters = seats.flatMap(({ member, host, status }) =>
+    status && !status.isLearner ? [{ member, host, id: status.memberId }] : [],
+  )
+  const held = await (compare?.(voters) ?? compareHashes(etcd, voters, options))
   const long = performance.now() - startMs > freshMs
   return withData(assess({ ...judged, seats: long ? await look() : seats }), held)
 }
