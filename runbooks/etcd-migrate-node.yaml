@@ -219,6 +219,7 @@ steps:
       cluster: '${{ inputs.cluster }}'
       at: '${{ {inputs.member: inputs.to} }}'
       maxLag: '${{ inputs.maxLag }}'
+      hash: false
     until: >-
       gate.healthy && gate.clusterId == steps.before.clusterId &&
       gate.byName[inputs.member].id == vars.id && gate.byName[inputs.member].host == inputs.to &&
@@ -228,6 +229,7 @@ steps:
     timeout: 10m
     noReturn: '${{ inputs.member }} has run on ${{ inputs.to }}, so the data on ${{ vars.from }} is stale and must never be started. To go back, move the member again.'
 
+  # This reads the keys of every member, so the run does it once and not while it waits.
   - id: after
     name: all members hold the same data
     gate: etcd.inspect
