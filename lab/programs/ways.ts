@@ -85,8 +85,11 @@ export function goBuildWay(version: string): Way {
   return {
     name: 'a build with Go',
     async install(directory, onProgress) {
+      // The compiler is faster if it collects less garbage and writes no debug information, which `-w` would drop.
+      const env = { GOGC: '400', ...goEnvironment() }
+      const flags = ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags=-s -w']
       const go = (...args: readonly string[]) =>
-        runCommand('go', args, { cwd: source, env: goEnvironment(), timeoutMs: 20 * 60_000 })
+        runCommand('go', args, { cwd: source, env, timeoutMs: 20 * 60_000 })
       const source = join(directory, 'source')
       const modules = ['server', 'etcdctl', 'etcdutl'].map((name) => `go.etcd.io/etcd/${name}/v3`)
       await mkdir(source)
@@ -95,7 +98,7 @@ export function goBuildWay(version: string): Way {
       onProgress('fetching the sources for a build with Go')
       await go('get', ...modules.map((module) => `${module}@v${version}`))
       onProgress('building it with Go, which takes about a minute, once')
-      await go('build', '-trimpath', '-ldflags=-s -w', '-o', `${directory}/`, ...modules)
+      await go('build', ...flags, '-o', `${directory}/`, ...modules)
       await rename(join(directory, 'server'), join(directory, etcdPrograms[0]))
       await rm(source, { recursive: true })
     },
