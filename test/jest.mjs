@@ -41,6 +41,18 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
   }
 }
 
+/** Adds up the results. With `CI=true` a skipped test counts as failed. */
+export function total(counted) {
+  const sum = (key) => counted.reduce((all, each) => all + each[key], 0)
+  const [passed, failed, skipped] = [sum('passed'), sum('failed'), sum('skipped')]
+  return process.env.CI === 'true'
+    ? { passed, failed: failed + skipped, skipped: 0 }
+    : { passed, failed, skipped }
+}
+
+export const tallyText = ({ passed, failed, skipped }) =>
+  `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
+
 /** Starts a program and returns its exit code. Its output goes to stderr: stdout is for the result. */
 export function run(program, args, environment = {}) {
   return new Promise((resolve) => {

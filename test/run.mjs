@@ -4,7 +4,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { makeReady } from '../cli/setup.mjs'
-import { jest, root, run } from './jest.mjs'
+import { jest, root, run, tallyText, total } from './jest.mjs'
 import { keepFilesInMemory } from './memory.mjs'
 import { provide } from './provide.mjs'
 
@@ -34,19 +34,8 @@ async function main(jestArguments) {
   )
   const tally = total([suite, ...(all ? [checked, await onOtherNode(options)] : [])])
   say(`The whole took ${minutes(beganMs)}.`)
-  console.log(
-    `${tally.passed} passed, ${tally.failed} failed${tally.skipped > 0 ? `, ${tally.skipped} skipped` : ''}`,
-  )
+  console.log(tallyText(tally))
   return tally.failed === 0 ? 0 : 1
-}
-
-/** Adds up the results. With `CI=true` a skipped test counts as failed. */
-function total(counted) {
-  const sum = (key) => counted.reduce((all, each) => all + each[key], 0)
-  const [passed, failed, skipped] = [sum('passed'), sum('failed'), sum('skipped')]
-  return process.env.CI === 'true'
-    ? { passed, failed: failed + skipped, skipped: 0 }
-    : { passed, failed, skipped }
 }
 
 const minutes = (sinceMs) => `${((Date.now() - sinceMs) / 60_000).toFixed(1)} min`

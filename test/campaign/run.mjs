@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { makeReady } from '../../cli/setup.mjs'
-import { jest, root } from '../jest.mjs'
+import { jest, root, tallyText, total } from '../jest.mjs'
 import { keepFilesInMemory } from '../memory.mjs'
 import { provide } from '../provide.mjs'
 
@@ -54,7 +54,7 @@ async function main(options) {
       const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', part], {
         ...{ say, environment },
       })
-      campaign.done[part] = { ...counted, seconds: Math.round(suites[0]?.seconds ?? 0) }
+      campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
       // A repetition with another seed does not change the results of the interrupted campaign.
       if (options.only === undefined || known.seed === undefined || known.seed === seed) write(campaign)
     }
@@ -86,17 +86,16 @@ function partsOf(directory) {
 function report({ seed, done }, parts, shown) {
   const rows = shown.map((part) => ({ part, ...done[part] }))
   const width = Math.max(...shown.map(({ length }) => length))
-  for (const { part, passed, failed, seconds } of rows)
+  for (const row of rows)
     console.log(
-      `${part.padEnd(width)}  ${passed === undefined ? 'not yet' : `${passed} passed, ${failed} failed, ${seconds} s`}`,
+      `${row.part.padEnd(width)}  ${row.passed === undefined ? 'not yet' : `${tallyText(row)}, ${row.seconds} s`}`,
     )
   const wrong = rows.filter(({ failed }) => failed > 0)
   for (const { part } of wrong)
     console.log(`Again: npm run campaign -- --seed ${seed} --only ${part.replaceAll('.', '\\.')}`)
   const left = parts.filter((part) => done[part] === undefined).length
   if (left > 0) console.log(`${left} parts are left: npm run campaign goes on with them.`)
-  const sum = (key) => rows.reduce((all, row) => all + (row[key] ?? 0), 0)
-  console.log(`${sum('passed')} passed, ${sum('failed')} failed`)
+  console.log(tallyText(total(rows.filter(({ passed }) => passed !== undefined))))
   return wrong.length === 0 ? 0 : 1
 }
 
