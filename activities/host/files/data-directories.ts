@@ -89,18 +89,21 @@ function parseLine(text: string): DataDirectory {
 /**
  * Prints a line for each directory, for `parseLine`. A log without a data directory counts too, because etcd would
  * start with it. Tests etcd's lock on the database file, because ports and process lists may belong to another program.
+ * That test takes the lock for a moment. Tests take turns by a lock on the directory, or one would take the other for etcd.
  * Arguments: data directory, path of the log within it, directory of a log outside of it or "".
  */
 const listScript = String.raw`${newestSegment}
 opened() {
   db=$1/member/snap/db
   [ -f "$db" ] || { echo no; return; }
-  if command -v flock >/dev/null 2>&1; then flock -n -x "$db" true
+  if command -v flock >/dev/null 2>&1; then flock -x 9 2>/dev/null; flock -n -x "$db" true
   elif command -v perl >/dev/null 2>&1; then
-    perl -e 'use Fcntl ":flock"; open(F, "<", $ARGV[0]) or exit 2; exit(flock(F, LOCK_EX | LOCK_NB) ? 0 : 1)' "$db"
+    perl -e 'use Fcntl ":flock"; open(D, "<&=9") and flock(D, LOCK_EX);
+      open(F, "<", $ARGV[0]) or exit 2; exit(flock(F, LOCK_EX | LOCK_NB) ? 0 : 1)' "$db"
   elif command -v python3 >/dev/null 2>&1; then
+    python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)' 2>/dev/null
     python3 -c 'import fcntl, sys; fcntl.flock(open(sys.argv[1]), fcntl.LOCK_EX | fcntl.LOCK_NB)' "$db" 2>/dev/null
-  else echo unknown; return; fi
+  else echo unknown; return; fi 9<"$1/member/snap"
   case $? in 0) echo no ;; 1) echo yes ;; *) echo unknown ;; esac
 }
 for path in "$1" "$1".quorate-*; do
