@@ -10,6 +10,7 @@ import { packageRoot } from './layout.ts'
 import { findMarked } from './marker.ts'
 import { createProcessLab, type Lab, startProcessLab } from './process.ts'
 import { sampled } from '../test/support/breadth.ts'
+import { eventually } from '../test/support/etcd-processes.ts'
 
 const directories: string[] = []
 let programs: HostPrograms
@@ -184,6 +185,13 @@ describe('the end of a lab', () => {
     60_000,
   )
 
+  test('the lab of a test ends when that test is killed', async () => {
+    const { child, id } = await labInChild(newDirectory(), 'startProcessLab')
+    expect(await findMarked({ lab: id })).not.toEqual([])
+    child.kill('SIGKILL')
+    await eventually(async () => expect(await findMarked({ lab: id })).toEqual([]))
+  }, 60_000)
+
   test('ends the remaining processes of a killed lab', async () => {
     const directory = newDirectory()
     const { child, id, ended } = await labInChild(directory)
@@ -208,11 +216,11 @@ function newDirectory(prefix = 'quorate-lab-'): string {
 }
 
 /** A process that starts a lab and stops it when interrupted, as `quorate demo` does. */
-async function labInChild(directory: string) {
+async function labInChild(directory: string, make = 'createProcessLab') {
   const module = JSON.stringify(join(packageRoot(), 'dist/lab/process.js'))
   const code = `
-    const { createProcessLab } = await import(${module})
-    const lab = await createProcessLab(${JSON.stringify({ directory, programs })})
+    const { ${make} } = await import(${module})
+    const lab = await ${make}(${JSON.stringify({ directory, programs })})
     process.once('SIGINT', () => lab.stop().then(() => process.exit(130), () => process.exit(1)))
     console.log(lab.id)
     await lab.start().catch(() => undefined)

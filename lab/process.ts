@@ -2,6 +2,8 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { whenGone } from './end-with-parent.ts'
 import { bootEtcd, signalEtcd, untilHealthy } from './etcd-on-host.ts'
 import {
   allOrFirstError,
@@ -12,7 +14,7 @@ import {
   startSsh,
 } from './lab-host.ts'
 import type { LabCluster, LabHostFacts } from './lab-inventory.ts'
-import { hostLayout, type LabLayout, labLayout } from './layout.ts'
+import { hostLayout, type LabLayout, labLayout, packageRoot } from './layout.ts'
 import { type HeldLock, tryLock } from './lock.ts'
 import { endMarked, findMarked, type MarkedProcess } from './marker.ts'
 import { allocatePorts } from './ports.ts'
@@ -74,10 +76,17 @@ export interface Lab {
   startHost(host: string): Promise<void>
 }
 
+/** Starts a lab that ends with this process. It is for temporary directories, where no later lab ends its processes. */
 export async function startProcessLab(options: ProcessLabOptions): Promise<Lab> {
   const lab = await createProcessLab(options)
-  await lab.start()
-  return lab
+  const end = 'import(process.argv[1]).then(({ endMarked }) => endMarked({ lab: process.argv[2] }))'
+  const marker = pathToFileURL(join(packageRoot(), 'dist/lab/marker.js')).href
+  const cancel = whenGone('exec "$@"', [process.execPath, '--eval', end, marker, lab.id])
+  await lab.start().catch((error: unknown) => {
+    cancel()
+    throw error
+  })
+  return { ...lab, stop: () => lab.stop().then(cancel) }
 }
 
 /**
