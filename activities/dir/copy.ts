@@ -8,6 +8,7 @@ import { copyDirectory } from '../host/copy/copy.ts'
 import type { CopyProgress } from '../host/copy/copy-transfer.ts'
 import { dataDirectories } from '../host/files/data-directories.ts'
 import { logApart, logOf, stagingPath, whyNotAlike } from '../host/files/names.ts'
+import { sealedSegments } from '../host/files/wal-sealed.ts'
 import { refuseWhileOpen } from './actions.ts'
 import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
 
@@ -56,6 +57,7 @@ export const copy = defineAction({
         key: jobKey(context, part),
         verify: exact,
         keeps,
+        sealed: sealedSegments,
         signal: context.signal,
         onProgress: (progress) => context.progress(shown(progress)),
       })

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, jest, test } from '@jest/globals'
-import { launchHosts } from '../../../lab/ssh-host/fixture.ts'
-import { createHosts } from '../ssh/hosts.ts'
-import { copyDirectory } from './copy.ts'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
+import { sealedSegments } from '../files/wal-sealed.ts'
+import { createHosts, type Hosts } from '../ssh/hosts.ts'
+import { copyDirectory, type CopyRequest } from './copy.ts'
 import { blockBytes } from './copy-manifest.ts'
 
 jest.setTimeout(60_000)
@@ -13,34 +14,61 @@ jest.setTimeout(60_000)
 /** Programs that read, hash or send blocks. */
 const counted = ['dd', 'b2sum', 'sha256sum', 'openssl', 'ssh']
 
-test('a copy starts fewer than five programs for each block, at both ends together', async () => {
-  const tools = mkdtempSync(join(tmpdir(), 'quorate-counted-'))
-  const log = join(tools, 'log')
+const tools = mkdtempSync(join(tmpdir(), 'quorate-counted-'))
+const log = join(tools, 'log')
+let lab: HostsFixture
+let hosts: Hosts
+
+beforeAll(async () => {
   for (const name of counted) {
-    const script = `#!/bin/sh\necho ${name} >>${log}\nPATH=$\{PATH#*:} exec ${name} "$@"\n`
+    const script = `#!/bin/sh\necho ${name} "$1" >>${log}\nPATH=$\{PATH#*:} exec ${name} "$@"\n`
     writeFileSync(join(tools, name), script, { mode: 0o755 })
   }
-  const lab = await launchHosts(['a', 'b'], { path: `${tools}:${process.env['PATH']}` })
-  const hosts = createHosts(lab.inventory)
-  try {
-    const startedFor = async (blocks: number): Promise<number> => {
-      const [fromPath, toPath] = [join(lab.home('a'), `${blocks}`), join(lab.home('b'), `${blocks}`)]
-      mkdirSync(fromPath)
-      writeFileSync(join(fromPath, 'file'), randomBytes(blocks * blockBytes))
-      writeFileSync(log, '')
-      await copyDirectory({
-        ...{ from: hosts.host('a'), fromPath, to: hosts.host('b'), toPath },
-        ...{ key: `blocks-${blocks}`, verify: true, transport: 'direct' },
-      })
-      return readFileSync(log, 'utf8').split('\n').length - 1
-    }
-    const few = await startedFor(8)
-    const more = (await startedFor(24)) - few
-    expect(few).toBeLessThan(60)
-    expect(more / 16).toBeLessThan(4.5)
-  } finally {
-    await hosts.close()
-    await lab.stop()
-    rmSync(tools, { recursive: true })
+  lab = await launchHosts(['a', 'b'], { path: `${tools}:${process.env['PATH']}` })
+  hosts = createHosts(lab.inventory)
+})
+afterAll(async () => {
+  await hosts.close()
+  await lab.stop()
+  rmSync(tools, { recursive: true })
+})
+
+/** Copies a directory from a to b. Returns the programs that were started, each with its first argument. */
+async function startedByCopy(name: string, more: Partial<CopyRequest> = {}): Promise<readonly string[]> {
+  writeFileSync(log, '')
+  await copyDirectory({
+    ...{ from: hosts.host('a'), fromPath: join(lab.home('a'), name) },
+    ...{ to: hosts.host('b'), toPath: join(lab.home('b'), name) },
+    ...{ key: name, verify: true, transport: 'direct', ...more },
+  })
+  return readFileSync(log, 'utf8').split('\n').slice(0, -1)
+}
+
+test('a copy starts fewer than five programs for each block, at both ends together', async () => {
+  const startedFor = async (blocks: number): Promise<number> => {
+    mkdirSync(join(lab.home('a'), `${blocks}`))
+    writeFileSync(join(lab.home('a'), `${blocks}/file`), randomBytes(blocks * blockBytes))
+    return (await startedByCopy(`${blocks}`)).length
   }
+  const few = await startedFor(8)
+  const more = (await startedFor(24)) - few
+  expect(few).toBeLessThan(60)
+  expect(more / 16).toBeLessThan(4.5)
+})
+
+test('the final copy reads the newest segment of a log, and a sealed one only if it has changed', async () => {
+  const names = [0, 1, 2].map((number) => `000000000000000${number}-0000000000000000.wal`)
+  const [, changed = '', newest = ''] = names
+  const on = (host: string, name = '') => join(lab.home(host), 'log', name)
+  mkdirSync(on('a'))
+  for (const name of names) writeFileSync(on('a', name), randomBytes(1000))
+  await startedByCopy('log', { verify: false, sealed: sealedSegments })
+  // The change looks older than the hashes, as after the clock was set back.
+  writeFileSync(on('a', changed), randomBytes(1000))
+  utimesSync(on('a', changed), 1, 1)
+  const started = await startedByCopy('log')
+  const read = names.filter((name) => started.includes(`dd if=./${name}`))
+  // macOS has no `stat -c`.
+  expect(read).toEqual(process.platform === 'darwin' ? names : [changed, newest])
+  for (const name of names) expect(readFileSync(on('b', name))).toEqual(readFileSync(on('a', name)))
 })

@@ -60,7 +60,7 @@ const mayResume = (error: unknown): error is Error =>
  */
 export async function adoptSending(transfer: Transfer): Promise<number> {
   const { from, to, toDir, key, signal } = transfer
-  const { stdout } = await to.exec({ argv: ['cat', `${toDir}/token`], privileged: true })
+  const { stdout } = await to.exec({ argv: ['cat', `${toDir}/token`], reads: true, privileged: true })
   const [token, owner] = stdout.trim().split(' ')
   if (token === undefined || token === '') return 0
   const sending = owner === key ? await attachToJob(from, sendingKey(transfer, token), { signal }) : undefined

@@ -22,9 +22,13 @@ export function hashFor(ends: readonly string[]): HashName {
   return !all('sha256') && all('blake2b512') ? 'blake2b512' : 'sha256'
 }
 
+/** Added to the directory of the hashes, it names the one for files that were sealed when they were hashed. */
+export const sealedSuffix = '.sealed'
+
 /**
  * Hashes the blocks of files, and keeps the hashes in a directory. A file that did not change since is not read again.
- * The hashes get the time when reading began, and count only while they are newer than the file.
+ * The hashes get the time when reading began, and count only while they are newer than the file. Their name has
+ * the file's inode, size and times. Without `stat -c` that is missing, and the hashes of sealed files are not used.
  * Arguments: ROOT HASH KEPT; stdin: for each file a line with the number of its blocks and a line with its path. Several
  * processes share the blocks of a file and print them in any order.
  */
@@ -54,9 +58,11 @@ some() {
 while read -r blocks && IFS= read -r path; do
   echo file
   [ -f "./$path" ] || continue
-  hashes=$kept/$path.$name
+  stamp=$(stat -c %i-%s-%Y-%Z "./$path" 2>/dev/null)
+  hashes=$kept${sealedSuffix}/$path.$name.$stamp
+  [ -n "$stamp" ] && [ "$hashes" -nt "./$path" ] || hashes=$kept/$path.$name.$stamp
   if [ ! "$hashes" -nt "./$path" ]; then
-    : >"$kept/began"
+    : >"$kept/began.$$"
     first=0
     {
       while [ "$first" -lt "$processes" ] && [ "$first" -lt "$blocks" ]; do
@@ -64,9 +70,9 @@ while read -r blocks && IFS= read -r path; do
         first=$((first + 1))
       done
       wait
-    } >"$kept/new"
-    touch -r "$kept/began" "$kept/new"
-    mkdir -p "\${hashes%/*}" && mv -f "$kept/new" "$hashes" || exit 1
+    } >"$kept/new.$$"
+    touch -r "$kept/began.$$" "$kept/new.$$"
+    mkdir -p "\${hashes%/*}" && mv -f "$kept/new.$$" "$hashes" || exit 1
   fi
   cat "$hashes"
 done

@@ -1,9 +1,18 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
+import type { RunOptions } from '../ssh/connection.ts'
 import { ConnectionLost } from '../ssh/login.ts'
 import { adoptSending, revoke, sendDirectly } from './copy-direct.ts'
-import { abilitiesArgv, hashesArgv, hashesInput, hashFor, type HashName, parseHashes } from './copy-hashes.ts'
+import {
+  abilitiesArgv,
+  hashesArgv,
+  hashesInput,
+  hashFor,
+  type HashName,
+  parseHashes,
+  sealedSuffix,
+} from './copy-hashes.ts'
 import {
   type Entry,
   type Manifest,
@@ -41,6 +50,11 @@ export interface CopyRequest {
   readonly verify: boolean | (() => Promise<boolean>)
   /** Files whose content is not copied. If `toPath` has them, they get the owner and the mode of the source. */
   readonly keeps?: readonly string[]
+  /**
+   * Chooses the files that nothing writes to any more, although the source is in use. A copy without `verify` hashes them,
+   * so that the final copy need not read them.
+   */
+  readonly sealed?: (files: readonly Entry[]) => readonly Entry[]
   /** False if the copy need not survive a loss of power. Default true. */
   readonly flush?: boolean
   readonly signal?: AbortSignal
@@ -142,11 +156,14 @@ async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Cop
     }
     if (pass === maxPasses)
       throw stillDiffers(transfer, problem ?? `They differ in ${firstDifference(plan) ?? 'their content'}.`)
+    // One pass is enough, unless it broke off or a kept hash is wrong.
+    if (verify === true && pass === 1) await forgetHashesOfSource(transfer, sealedHashes(transfer))
     const sent = await sendPass(transfer, plan, route, transport === undefined)
     sentBytes += sent.bytes
     ;({ route, problem } = sent)
     if (verify === true || problem !== undefined) continue
-    if (verify === false) await prepareFinalCopy(transfer, hash, keeps)
+    if (verify === false)
+      await prepareFinalCopy(transfer, hash, keeps, request.sealed?.(filesOf(source)) ?? [])
     else if (await verify()) await finish(transfer, request.flush ?? true)
     else continue
     return { source, bytesTotal, sentBytes, route }
@@ -197,12 +214,18 @@ async function compare(
  * Hashes what has arrived and flushes it to disk, while the member still runs. The final copy then does this only for
  * what has changed.
  */
-async function prepareFinalCopy(transfer: Transfer, hash: HashName, keeps: readonly string[]): Promise<void> {
+async function prepareFinalCopy(
+  transfer: Transfer,
+  hash: HashName,
+  keeps: readonly string[],
+  sealed: readonly Entry[],
+): Promise<void> {
   const { to, toPath, signal } = transfer
   const there = await manifest(to, toPath, signal)
   const target = withoutContent(there, keeps, there)
   await Promise.all([
     hashesOf(transfer, 'to', hash, filesOf(target)),
+    hashesOf(transfer, 'from', hash, sealed, sealedHashes(transfer)),
     to.exec({ argv: flushArgv(toPath), privileged: true, timeoutMs: 600_000 }),
   ])
 }
@@ -215,20 +238,22 @@ async function hashesOf(
   end: 'from' | 'to',
   name: HashName,
   files: readonly Entry[],
+  kept = keptHashes(transfer, end),
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   if (files.length === 0) return new Map()
   const [host, root] = [transfer[end], transfer[`${end}Path`]]
-  const argv = hashesArgv(root, name, keptHashes(transfer, end))
+  const argv = hashesArgv(root, name, kept)
   const where = `${root} on ${host.name}`
-  const text = await listed(host, where, argv, hashesInput(files), transfer.signal)
+  const text = await listed(host, where, argv, { stdin: hashesInput(files), signal: transfer.signal })
   return parseHashes(text, files, where)
 }
 
 const keptHashes = (transfer: Transfer, end: 'from' | 'to'): string => `${transfer[`${end}Dir`]}.${end}`
+const sealedHashes = (transfer: Transfer): string => `${keptHashes(transfer, 'from')}${sealedSuffix}`
 
 async function manifest(host: SshHost, path: string, signal: AbortSignal | undefined): Promise<Manifest> {
   const where = `${path} on ${host.name}`
-  return parseManifest(await listed(host, where, manifestArgv(path), '', signal), where)
+  return parseManifest(await listed(host, where, manifestArgv(path), { reads: true, signal }), where)
 }
 
 /** Runs a script that reads a directory. Retries after a broken connection, because that changes nothing. */
@@ -236,11 +261,10 @@ async function listed(
   host: SshHost,
   where: string,
   script: readonly string[],
-  stdin: string,
-  signal: AbortSignal | undefined,
+  given: RunOptions,
 ): Promise<string> {
   const argv = host.privilegedArgv(script)
-  const options = { stdin, keepBytes: 64 * 1024 * 1024, signal }
+  const options = { ...given, keepBytes: 64 * 1024 * 1024 }
   for (let tries = 1; ; tries++) {
     try {
       const ran = await host.run(argv, options)
@@ -278,9 +302,9 @@ async function sendPass(transfer: Transfer, plan: Plan, route: Route, mayRelay: 
   return relay(transfer, plan, files, token, { via: 'relay', viaBecause: sent })
 }
 
-async function forgetHashesOfSource(transfer: Transfer): Promise<void> {
+async function forgetHashesOfSource(transfer: Transfer, ...more: readonly string[]): Promise<void> {
   const { from } = transfer
-  const argv = ['rm', '-rf', keptHashes(transfer, 'from')]
+  const argv = ['rm', '-rf', keptHashes(transfer, 'from'), ...more]
   const { code, stderr } = await from.exec({ argv, privileged: true })
   if (code !== 0)
     throw new ActionError(`Old hashes on ${from.name} could not be removed: ${redactedEnd(stderr, 500)}`)
@@ -295,7 +319,7 @@ async function finish(transfer: Transfer, flush: boolean): Promise<void> {
       privileged: true,
       timeoutMs: 300_000,
     }),
-    forgetHashesOfSource(transfer),
+    forgetHashesOfSource(transfer, sealedHashes(transfer)),
     revoke(transfer),
   ])
   if (code !== 0)
