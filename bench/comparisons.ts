@@ -1,10 +1,17 @@
+import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import process from 'node:process'
+import { taskQueue } from '../client/connection.ts'
+import { packageRoot } from '../lab/layout.ts'
+import { runCommand } from '../lab/programs/run-command.ts'
 import type { Playbook } from './ansible.ts'
 import { type BenchData, snapshot, versionOf } from './data.ts'
 import { lookPlaybook } from './look.ts'
 import { type Figure, type Figures, timed, untilFirstWrite, whileWriting } from './measure.ts'
-import { peersDirectory, type World } from './world.ts'
+import { allAtOnce, RUNS, WAIT_MS } from './scale.ts'
+import { untilIdle } from './usage.ts'
+import { command, peersDirectory, type World } from './world.ts'
 
 export interface Bench {
   readonly world: World
@@ -25,8 +32,8 @@ interface Comparison {
   readonly peer: string
   /** The default is `Quorate`. */
   readonly quorate?: string
-  /** The greatest ratio of Quorate's time to the peer's that we accept. */
-  readonly goal?: number
+  /** The most that we accept: a ratio to the peer, a difference such as `+ 0.1 s`, or a figure of its own. */
+  readonly goal?: string
 }
 
 type Work = () => Promise<void>
@@ -48,11 +55,11 @@ export const procedures = {
         ...(ansible && { Ansible: () => measured(() => ansible(join(peersDirectory, 'restart.yml'))) }),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: 1 },
-        { figure: 'whole run', peer: 'bash', quorate: 'Quorate with its trial', goal: 1.2 },
+        { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: 'bash', quorate: 'Quorate with its trial', goal: '1.2' },
         { figure: 'whole run', peer: 'Ansible' },
-        { figure: 'downtime of a member', peer: 'bash', goal: 1 },
-        { figure: 'longest gap between writes', peer: 'bash', goal: 1 },
+        { figure: 'downtime of a member', peer: 'bash', goal: '1.0' },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.0' },
       ],
     }
   },
@@ -70,8 +77,8 @@ export const procedures = {
           measured(() => world.quorate('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })),
       },
       comparisons: [
-        { figure: 'downtime of a member', peer: 'bash', goal: 0.8 },
-        { figure: 'whole run', peer: 'bash', goal: 1 },
+        { figure: 'downtime of a member', peer: 'bash', goal: '0.8' },
+        { figure: 'whole run', peer: 'bash', goal: '1.0' },
       ],
     }
   },
@@ -89,7 +96,7 @@ export const procedures = {
         Quorate: () =>
           measured(() => world.quorate('etcd-rolling-upgrade', { version, soak: '0s', ask: 'false' })),
       },
-      comparisons: [{ figure: 'whole run', peer: 'bash', goal: 1 }],
+      comparisons: [{ figure: 'whole run', peer: 'bash', goal: '1.0' }],
     }
   },
 
@@ -105,7 +112,7 @@ export const procedures = {
         bash: () => measured(() => world.bash('restore.sh', 'h1', snapshot)),
         Quorate: () => measured(() => world.quorate('etcd-restore-snapshot', inputs)),
       },
-      comparisons: [{ figure: 'first write', peer: 'bash', goal: 1 }],
+      comparisons: [{ figure: 'first write', peer: 'bash', goal: '1.0' }],
     }
   },
 
@@ -127,11 +134,61 @@ export const procedures = {
       methods: {
         ssh: () => measured((times) => world.bash('look.sh', String(times))),
         Quorate: () => measured((times) => world.quorate(`look-${times}`, {})),
+        'Temporal alone': () => measured(async (times) => (await world.bare.start(times)).result()),
         ...(ansible && { Ansible: () => measured((times) => ansible(playbook(times))) }),
       },
       comparisons: [
-        { figure: 'one step', peer: 'ssh', goal: 1 },
-        { figure: 'one step', peer: 'Ansible', goal: 0.1 },
+        { figure: 'one step', peer: 'ssh', goal: '1.0' },
+        { figure: 'one step', peer: 'Ansible', goal: '0.1' },
+        { figure: 'one step', peer: 'Temporal alone' },
+      ],
+    }
+  },
+
+  start(): Procedure {
+    const node =
+      (...args: readonly string[]) =>
+      async () => ({
+        'time to exit': await timed(() => runCommand(process.execPath, args, { timeoutMs: 60_000 })),
+      })
+    return {
+      title: 'start of the command',
+      methods: {
+        'empty Node': node('--eval', '0'),
+        'quorate --help': node(command, '--help'),
+        'quorate lint runbooks': node(command, 'lint', join(packageRoot(), 'runbooks')),
+      },
+      comparisons: [
+        { figure: 'time to exit', peer: 'empty Node', quorate: 'quorate --help', goal: '+ 0.1 s' },
+        { figure: 'time to exit', peer: 'empty Node', quorate: 'quorate lint runbooks', goal: '+ 0.7 s' },
+      ],
+    }
+  },
+
+  scale({ world: { bare, client, lab, workerPid }, data }: Bench): Procedure {
+    const start = (number: number) =>
+      client.workflow.start('look-and-wait', {
+        taskQueue,
+        workflowId: randomUUID(),
+        workflowExecutionTimeout: '5m',
+        args: [{ cluster: lab.cluster, host: `h${(number % 3) + 1}` }],
+        memo: { by: 'bench' },
+      })
+    return {
+      title: `${RUNS} runs at once`,
+      methods: {
+        'Temporal alone': () =>
+          allAtOnce({ pid: bare.pid, activity: 'nothing', start: () => bare.start(1, WAIT_MS) }),
+        async Quorate() {
+          await data.reset('3.6')
+          const figures = await allAtOnce({ pid: workerPid, activity: 'service.status', start })
+          await untilIdle(workerPid)
+          return figures
+        },
+      },
+      comparisons: [
+        { figure: 'first step of 95 %', peer: 'Temporal alone', goal: '5 s' },
+        { figure: 'memory of the worker', peer: 'Temporal alone', goal: '500 MB' },
       ],
     }
   },

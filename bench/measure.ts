@@ -4,14 +4,21 @@ import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startWriter, type Writer } from '../lab/writer.ts'
 import { healthPort } from './world.ts'
 
-/** Times in milliseconds. */
+/** Times in milliseconds, memory in megabytes. */
 export type Figures = Readonly<Partial<Record<Figure, number>>>
 
 export type Figure =
-  'whole run' | 'downtime of a member' | 'longest gap between writes' | 'first write' | 'one step'
+  | 'whole run'
+  | 'downtime of a member'
+  | 'longest gap between writes'
+  | 'first write'
+  | 'one step'
+  | 'first step of 95 %'
+  | 'memory of the worker'
+  | 'time to exit'
 
 /** Returns how long `work` takes. */
-export async function timed(work: () => Promise<void>): Promise<number> {
+export async function timed(work: () => Promise<unknown>): Promise<number> {
   const began = performance.now()
   await work()
   return performance.now() - began

@@ -1,5 +1,5 @@
-// Compares Quorate's procedures with bash and Ansible on the same hosts: `npm run bench`. Needs Linux and root. A round of
-// all procedures takes about fifteen minutes on two cores.
+// Compares Quorate with bash, Ansible and Temporal alone on the same hosts: `npm run bench`. Needs Linux and root. A round
+// takes five to fifteen minutes on two cores.
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
@@ -10,6 +10,7 @@ import { createData } from './data.ts'
 import { median } from './events.ts'
 import { lookRunbook } from './look.ts'
 import type { Figure, Figures } from './measure.ts'
+import { scaleRunbook } from './scale.ts'
 import { startWorld } from './world.ts'
 
 interface Result {
@@ -24,18 +25,18 @@ interface Row {
   readonly procedure: string
   readonly figure: Figure
   readonly peer: string
-  readonly peerMs: number
+  readonly peerValue: number
   readonly quorate: string
-  readonly quorateMs: number
+  readonly quorateValue: number
   /** Below 1 if Quorate is faster. */
   readonly ratio: number
-  readonly goal?: number
+  readonly goal?: string
 }
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
-const { names, rounds, json } = readArguments()
-const world = await startWorld({ runbooks: [lookRunbook(1), lookRunbook(LOOKS)], say })
+const { names, rounds, json, profile } = readArguments()
+const world = await startWorld({ runbooks: [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook], profile, say })
 try {
   const ansible = await prepareAnsible(world, say).catch((error: unknown) => {
     say(`Ansible is left out: ${messageOf(error)}`)
@@ -57,28 +58,32 @@ try {
 function readArguments() {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { rounds: { type: 'string', default: '3' }, json: { type: 'boolean', default: false } },
+    options: {
+      rounds: { type: 'string', default: '3' },
+      json: { type: 'boolean', default: false },
+      profile: { type: 'boolean', default: false },
+    },
   })
   const known = Object.keys(procedures).filter((name): name is keyof typeof procedures => name in procedures)
   const rounds = Number(values.rounds)
   if (!positionals.every((name) => name in procedures) || !Number.isInteger(rounds) || rounds < 1) {
-    say(`Usage: npm run bench -- [${known.join(' | ')}] [--rounds N] [--json]`)
+    say(`Usage: npm run bench -- [${known.join(' | ')}] [--rounds N] [--profile] [--json]`)
     process.exit(2)
   }
   const names = positionals.length === 0 ? known : known.filter((name) => positionals.includes(name))
-  return { names, rounds, json: values.json }
+  return { names, rounds, json: values.json, profile: values.profile }
 }
 
 /** Measures all methods one after another in each round, so that a busy moment affects all of them. */
 async function measure(chosen: readonly Procedure[]): Promise<readonly Result[]> {
   const results: Result[] = []
-  for (let round = 1; round <= rounds; round++)
-    for (const { title, methods } of chosen)
+  for (const { title, methods } of chosen)
+    for (let round = 1; round <= rounds; round++)
       for (const [method, run] of Object.entries(methods)) {
         const figures = await run()
         const load = loadavg()[0] ?? NaN
         results.push({ procedure: title, method, figures, load })
-        const texts = Object.entries(figures).map(([figure, ms]) => `${figure} ${duration(ms)}`)
+        const texts = Object.entries(figures).map(([figure, value]) => `${figure} ${withUnit(figure, value)}`)
         say(`round ${round} of ${rounds}, ${title}, ${method}: ${texts.join(', ')} (load ${load.toFixed(1)})`)
       }
   return results
@@ -94,9 +99,18 @@ function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): 
     )
   return comparisons
     .map(({ figure, peer, quorate = 'Quorate', goal }) => {
-      const [peerMs, quorateMs] = [medianOf(peer, figure), medianOf(quorate, figure)]
-      const ratio = quorateMs / peerMs
-      return { procedure: title, figure, peer, peerMs, quorate, quorateMs, ratio, ...(goal && { goal }) }
+      const [peerValue, quorateValue] = [medianOf(peer, figure), medianOf(quorate, figure)]
+      const ratio = quorateValue / peerValue
+      return {
+        procedure: title,
+        figure,
+        peer,
+        peerValue,
+        quorate,
+        quorateValue,
+        ratio,
+        ...(goal && { goal }),
+      }
     })
     .filter(({ ratio }) => !Number.isNaN(ratio))
 }
@@ -108,15 +122,21 @@ function printTable(rows: readonly Row[]): void {
   console.log(
     '| procedure | figure | instead | Quorate | ratio | goal |\n| --- | --- | --- | --- | --- | --- |',
   )
-  for (const { procedure, figure, peer, peerMs, quorate, quorateMs, ratio, goal } of rows) {
+  for (const { procedure, figure, peer, peerValue, quorate, quorateValue, ratio, goal } of rows) {
     const cells = [
-      ...[procedure, figure, `${peer}: ${duration(peerMs)}`, `${quorate}: ${duration(quorateMs)}`],
-      ...[ratio.toFixed(2), goal?.toFixed(1) ?? ''],
+      ...[
+        procedure,
+        figure,
+        `${peer}: ${withUnit(figure, peerValue)}`,
+        `${quorate}: ${withUnit(figure, quorateValue)}`,
+      ],
+      ...[ratio.toFixed(2), goal ?? ''],
     ]
     console.log(`| ${cells.join(' | ')} |`)
   }
 }
 
-function duration(ms: number): string {
-  return ms < 1000 ? `${ms.toFixed(ms < 100 ? 1 : 0)} ms` : `${(ms / 1000).toFixed(2)} s`
+function withUnit(figure: string, value: number): string {
+  if (figure === 'memory of the worker') return `${value.toFixed(0)} MB`
+  return value < 1000 ? `${value.toFixed(value < 100 ? 1 : 0)} ms` : `${(value / 1000).toFixed(2)} s`
 }

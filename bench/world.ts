@@ -2,18 +2,25 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import process from 'node:process'
+import type { Client } from '@temporalio/client'
 import { onlyServer, startWorkerProcess } from '../cli/worker-process.ts'
+import { openConnection } from '../client/connection.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startHostsLab } from '../lab/hosts/lab.ts'
 import { packageRoot } from '../lab/layout.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import { startTemporal } from '../lab/temporal.ts'
+import { type BareWorker, startBareWorker } from './bare.ts'
+import { processorMs } from './usage.ts'
 
 /** Hosts with a cluster that Quorate and the scripts in `peers/` can change. */
 export interface World {
   readonly lab: HostsLab
   readonly directory: string
+  readonly client: Client
+  readonly workerPid: number
+  readonly bare: BareWorker
   /** The variables for the scripts in `peers/`, which `peers/cluster.sh` describes. */
   readonly peerEnvironment: Readonly<Record<string, string>>
   /** Runs a script of `peers/`. Throws if it fails. */
@@ -26,15 +33,18 @@ export interface World {
 export interface WorldOptions {
   /** The texts of more runbooks. */
   readonly runbooks: readonly string[]
+  /** Says the times of the steps after each run, and the processor time of the worker and of Temporal. */
+  readonly profile: boolean
   readonly say: (line: string) => void
 }
 
 export const peersDirectory = join(packageRoot(), 'bench', 'peers')
+export const command = join(packageRoot(), 'cli', 'bootstrap.mjs')
 
 /** The port at which every member tells its health without TLS. */
 export const healthPort = 2381
 
-export async function startWorld({ runbooks, say }: WorldOptions): Promise<World> {
+export async function startWorld({ runbooks, profile, say }: WorldOptions): Promise<World> {
   const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
   const closers: (() => Promise<unknown>)[] = [
     async () => rmSync(directory, { recursive: true, force: true }),
@@ -71,8 +81,13 @@ export async function startWorld({ runbooks, say }: WorldOptions): Promise<World
       signal: new AbortController().signal,
     })
     closers.push(() => worker.stop())
+    const workerPid = Number(readFileSync(join(directory, 'worker', 'worker.pid'), 'utf8'))
+    const connection = await openConnection({ environment: onlyServer({}, temporal.address) })
+    closers.push(() => connection.close())
+    const bare = await startBareWorker(connection, directory)
+    closers.push(async () => bare.stop())
+    const used = () => ({ worker: processorMs(workerPid), temporal: processorMs(temporal.pid() ?? 0) })
     const peerEnvironment = await preparePeers(lab, directory, dirname((await finder.etcd('3.6')).etcdctl))
-    const command = join(packageRoot(), 'cli', 'bootstrap.mjs')
     const quorateEnvironment = {
       ...onlyServer(process.env, temporal.address),
       QUORATE_HOME: directory,
@@ -81,6 +96,9 @@ export async function startWorld({ runbooks, say }: WorldOptions): Promise<World
     return {
       lab,
       directory,
+      client: connection.client,
+      workerPid,
+      bare,
       peerEnvironment,
       async bash(script, ...args) {
         const env = { ...process.env, ...peerEnvironment }
@@ -89,7 +107,16 @@ export async function startWorld({ runbooks, say }: WorldOptions): Promise<World
       async quorate(runbook, inputs) {
         const given = Object.entries(inputs).map(([name, value]) => `--input=${name}=${value}`)
         const args = [command, 'run', runbook, `--cluster=${lab.cluster}`, ...given]
-        await runCommand(process.execPath, args, { timeoutMs: TIMEOUT_MS, env: quorateEnvironment })
+        const before = used()
+        const shown = await runCommand(process.execPath, args, {
+          timeoutMs: TIMEOUT_MS,
+          env: quorateEnvironment,
+        })
+        const after = used()
+        if (profile)
+          say(
+            `${shown}Processor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`,
+          )
       },
       close,
     }

@@ -1,0 +1,13 @@
+// A worker with the defaults of Temporal's SDK. Arguments: address of the server, task queue, bundle of the workflows.
+import process from 'node:process'
+import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
+
+const [address = '', taskQueue = '', codePath = ''] = process.argv.slice(2)
+Runtime.install({ logger: new DefaultLogger('ERROR') })
+const worker = await Worker.create({
+  connection: await NativeConnection.connect({ address }),
+  taskQueue,
+  workflowBundle: { codePath },
+  activities: { nothing: async () => undefined },
+})
+await worker.run()

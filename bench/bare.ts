@@ -1,0 +1,45 @@
+import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import type { WorkflowHandle } from '@temporalio/client'
+import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker'
+import type { TemporalConnection } from '../client/connection.ts'
+import { endWithParent } from '../lab/end-with-parent.ts'
+
+/** A Temporal worker without Quorate, in a process of its own. */
+export interface BareWorker {
+  readonly pid: number
+  /** Starts a workflow that runs the activity `nothing` so many times, and then waits. */
+  start(steps: number, waitMs?: number): Promise<WorkflowHandle>
+  stop(): void
+}
+
+const taskQueue = 'bare'
+
+/** Starts the worker, and returns when it has run a workflow. */
+export async function startBareWorker(
+  { client, address }: TemporalConnection,
+  directory: string,
+): Promise<BareWorker> {
+  const workflowsPath = join(import.meta.dirname, 'bare-workflows.js')
+  const bundle = join(directory, 'bare-bundle.js')
+  writeFileSync(
+    bundle,
+    (await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') })).code,
+  )
+  const args = [join(import.meta.dirname, 'bare-worker.js'), address, taskQueue, bundle]
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2] })
+  if (child.pid === undefined) throw new Error('The worker without Quorate did not start.')
+  child.once('exit', endWithParent(child.pid))
+  const start = (steps: number, waitMs = 0) =>
+    client.workflow.start('bare', {
+      taskQueue,
+      workflowId: randomUUID(),
+      workflowExecutionTimeout: '5m',
+      args: [steps, waitMs],
+    })
+  await (await start(1)).result()
+  return { pid: child.pid, start, stop: () => void child.kill('SIGKILL') }
+}
