@@ -31,8 +31,14 @@ describe('quorate demo', () => {
     expect(processesOf(home)).toEqual([])
   }, 240_000)
 
-  // From the first files to the middle of the move.
-  test.each(sampled([3_000, 400, 10_000]))(
+  campaignTest('ended by Ctrl-C during the move it says so, and leaves no process', async () => {
+    const { child, ended, stdout } = quorate(['demo'])
+    await until(() => stdout().includes('look at every member'), 90_000).finally(() => child.kill('SIGINT'))
+    expect(await ended).toMatchObject({ code: 130, stderr: expect.stringContaining('Interrupted.') })
+    expect(processesOf(home)).toEqual([])
+  })
+
+  test.each(sampled([3_000, 400]))(
     'ended by Ctrl-C after %i ms it leaves no process',
     async (afterMs) => {
       const { child, ended } = quorate(['demo'])

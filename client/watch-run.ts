@@ -15,17 +15,34 @@ export type RunUpdate =
 export async function* watchRun(
   connection: TemporalConnection,
   id: string,
-  options: { readonly everyMs?: number; readonly signal?: AbortSignal } = {},
+  options: WatchOptions = {},
 ): AsyncGenerator<RunUpdate, void> {
-  const { everyMs = 250, signal } = options
+  const { client } = connection
+  const watching = new AbortController()
+  const result = client.withAbortSignal(watching.signal, () => client.workflow.getHandle(id).result())
+  try {
+    yield* updates(connection, id, result, options)
+  } finally {
+    // The SDK would retry an open request after the connection is closed, and that ends the process.
+    watching.abort()
+  }
+}
+
+interface WatchOptions {
+  readonly everyMs?: number
+  readonly signal?: AbortSignal
+}
+
+async function* updates(
+  connection: TemporalConnection,
+  id: string,
+  result: Promise<unknown>,
+  { everyMs = 250, signal }: WatchOptions,
+): AsyncGenerator<RunUpdate, void> {
   let sinceMs: number | undefined
   let asked: { readonly run: RunSnapshot; readonly atMs: number } | undefined
   // Shows the end of the run at once, and not at the next report.
-  let end: Promise<void> | undefined = connection.client.workflow
-    .getHandle(id)
-    .result()
-    .catch(() => undefined)
-    .then(() => void (end = undefined))
+  let end: Promise<void> | undefined = result.catch(() => undefined).then(() => void (end = undefined))
   for (;;) {
     if (signal?.aborted === true) return
     const askedMs = Date.now()
