@@ -107,7 +107,7 @@ describe('etcd-migrate-node changes nothing if', () => {
     },
     'the destination cannot reach the peers': {
       given: inNetworkNamespace,
-      message: /h4 does not reach the peer port of h2/,
+      message: /h4 cannot connect to the peer port of h2/,
     },
     'the destination does not answer': {
       given: async () => {
