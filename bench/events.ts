@@ -1,8 +1,11 @@
 import type { NewEvent } from '../audit/record/event.ts'
 import type { Archive } from '../audit/record/archive.ts'
 
-export const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b)
+  const middle = (sorted.length - 1) / 2
+  return ((sorted[Math.floor(middle)] ?? NaN) + (sorted[Math.ceil(middle)] ?? NaN)) / 2
+}
 
 /** Returns the event of a command. Most events of a record are of this kind. */
 export function commandDone(run: string, id: string): NewEvent {

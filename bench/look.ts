@@ -14,6 +14,8 @@ export const lookRunbook = (times: number): string =>
 /** The same as a playbook of Ansible. */
 export const lookPlaybook = (times: number): string =>
   JSON.stringify([
+    // There is no inventory, and Ansible skips a play whose host it does not know.
+    { hosts: 'localhost', gather_facts: false, tasks: [{ 'ansible.builtin.add_host': { name: 'h1' } }] },
     {
       hosts: 'h1',
       gather_facts: false,
