@@ -33,7 +33,7 @@ export interface World {
 export interface WorldOptions {
   /** The texts of more runbooks. */
   readonly runbooks: readonly string[]
-  /** Says the times of the steps after each run, and the processor time of the worker and of Temporal. */
+  /** After each run, prints how long each step took and how much processor time was used. */
   readonly profile: boolean
   readonly say: (line: string) => void
 }

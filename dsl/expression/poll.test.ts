@@ -29,3 +29,28 @@ test.each([
   )
   expect({ asked, output }).toEqual({ asked: looks, output: { well: true } })
 })
+
+test.each([
+  [-1, 'etcd-2 does not answer.'],
+  [0, 'etcd-2 does not answer.'],
+  [30, 'etcd-2 does not answer.'],
+  [-500, 'the last call failed'],
+])('a last call that fails %d ms after the timeout ends the gate with "%s"', async (lateMs, seen) => {
+  let nowMs = 0
+  const polled = poll(
+    { until, scope: {}, everyMs: 1_000, stableMs: 0, timeoutMs: 5_000 },
+    {
+      look: async (leftMs) => {
+        if (nowMs === 0) return { well: false, problems: ['etcd-2 does not answer.'] }
+        nowMs += leftMs + lateMs
+        throw new Error('the last call failed')
+      },
+      now: () => nowMs,
+      pause: async (ms) => void (nowMs += ms),
+      passing: (error): error is Error => error instanceof Error,
+      onProgress: () => undefined,
+      closed: (message) => new Error(message),
+    },
+  )
+  await expect(polled).rejects.toThrow(`Last seen: ${seen}`)
+})

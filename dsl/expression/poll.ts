@@ -47,12 +47,15 @@ export async function poll(gate: PollCondition, handlers: PollHandlers): Promise
     if (seen.held && heldMs >= gate.stableMs) return seen.output
     onProgress(seen.held ? `holds for ${elapsed(heldMs)} of ${elapsed(gate.stableMs)}` : seen.why)
     // If the gate's timeout aborted the last call, the response before it says more than the abort.
-    const cutShort = !seen.held && seen.failed === true && now() >= endMs
+    const cutShort = !seen.held && seen.failed === true && now() + EARLY_MS >= endMs
     if (now() + gate.everyMs > endMs) throw closed(whyClosed(gate, cutShort ? (before ?? seen) : seen))
     before = seen
     await pause(gate.everyMs)
   }
 }
+
+/** A timer can fire a little before its time, because it has another clock than `now`. Source: nodejs/node#26578. */
+const EARLY_MS = 10
 
 type LookResult =
   | { readonly held: true; readonly output: Json }
