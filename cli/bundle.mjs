@@ -69,6 +69,23 @@ const withoutBundler = {
   },
 }
 
+/**
+ * Temporal's SDK formats a stack trace for every promise of a workflow, which takes as long as the workflow itself. Only the
+ * tab "Call Stack" of its UI shows them, and the SDK has no setting for that. Source: `setPromiseHook` in the SDK 1.24.
+ */
+const callStacksOnRequest = {
+  name: 'call-stacks-on-request',
+  setup({ onLoad }) {
+    onLoad({ filter: /worker[\\/]lib[\\/]workflow[\\/]vm-shared\.js$/ }, ({ path }) => {
+      const text = readFileSync(path, 'utf8')
+      const needed = 'promise.runId = activator.info.runId;'
+      if (!text.includes(needed)) throw new Error(`${path} has changed. Adapt cli/bundle.mjs to it.`)
+      const changed = text.replace(needed, '$& if (!callStacks) return;')
+      return { contents: `${changed}\nconst callStacks = process.env.QUORATE_CALL_STACKS === '1'` }
+    })
+  },
+}
+
 const shared = {
   absWorkingDir: root,
   bundle: true,
@@ -111,5 +128,5 @@ const require = Object.assign(requireFrom(requireHere.resolve('@temporalio/worke
   },
   // These load native code or files of their own.
   external: ['@photostructure/sqlite', '@temporalio/core-bridge', 'pg-native', 'source-map', 'ssh2'],
-  plugins: [withoutBundler, messages(() => undefined)],
+  plugins: [withoutBundler, callStacksOnRequest, messages(() => undefined)],
 })

@@ -21,9 +21,11 @@ export async function* watchRun(
   const watching = new AbortController()
   const result = client.withAbortSignal(watching.signal, () => client.workflow.getHandle(id).result())
   try {
-    yield* updates(connection, id, result, options)
+    const signal = AbortSignal.any([watching.signal, ...(options.signal ? [options.signal] : [])])
+    yield* updates(connection, id, result, { ...options, signal })
   } finally {
-    // The SDK would retry an open request after the connection is closed, and that ends the process.
+    // The SDK would retry an open request after the connection is closed, and that ends the process. A pending
+    // pause would keep the process alive.
     watching.abort()
   }
 }
@@ -37,14 +39,14 @@ async function* updates(
   connection: TemporalConnection,
   id: string,
   result: Promise<unknown>,
-  { everyMs = 250, signal }: WatchOptions,
+  { everyMs = 250, signal }: WatchOptions & { readonly signal: AbortSignal },
 ): AsyncGenerator<RunUpdate, void> {
   let sinceMs: number | undefined
   let asked: { readonly run: RunSnapshot; readonly atMs: number } | undefined
   // Shows the end of the run at once, and not at the next report.
   let end: Promise<void> | undefined = result.catch(() => undefined).then(() => void (end = undefined))
   for (;;) {
-    if (signal?.aborted === true) return
+    if (signal.aborted) return
     const askedMs = Date.now()
     try {
       const before = asked !== undefined && askedMs - asked.atMs < ASK_WORKER_MS ? asked.run : undefined
@@ -59,7 +61,7 @@ async function* updates(
       yield { kind: 'unreachable', sinceMs, message: messageOf(error) }
     }
     const pauseMs = Math.max(0, askedMs + everyMs - Date.now())
-    const pause = sleep(pauseMs, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
+    const pause = sleep(pauseMs, undefined, { signal }).catch(() => undefined)
     await Promise.race([pause, end ?? pause])
   }
 }

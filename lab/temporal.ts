@@ -46,7 +46,10 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
     args: [
       ...['server', 'start-dev', `--ip=${LOOPBACK}`, `--port=${port}`, `--ui-port=${uiPort}`],
       ...[`--http-port=${httpPort}`, `--metrics-port=${metricsPort}`],
-      ...(databaseFile === undefined ? [] : [`--db-filename=${databaseFile}`]),
+      ...(databaseFile === undefined
+        ? []
+        : [`--db-filename=${databaseFile}`, '--sqlite-pragma=journal_mode=WAL']),
+      `--dynamic-config-value=${FREQUENT_POLLS}`,
     ],
     logFile,
     // The port is checked first, because the client takes seconds to notice that nothing listens.
@@ -74,6 +77,12 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
 }
 
 const LOOPBACK = '127.0.0.1'
+
+/**
+ * By default the server reads its new tasks at most 20 times a second, so a series of steps takes 50 ms each.
+ * Source: Temporal, `TransferProcessorMaxPollRPS` in common/dynamicconfig/constants.go.
+ */
+const FREQUENT_POLLS = 'history.transferProcessorMaxPollRPS=1000'
 
 /** Once the namespace exists, runs can be started. */
 async function hasNamespace(address: string): Promise<boolean> {

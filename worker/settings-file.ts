@@ -1,5 +1,5 @@
 import { InputError } from '../activities/common/failure.ts'
-import { readText } from '../activities/common/text-file.ts'
+import { readTextSync } from '../activities/common/text-file.ts'
 import { errorCodeOf, messageOf } from '../dsl/text/text.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
 import type { Problem } from '../dsl/yaml/problem.ts'
@@ -7,7 +7,8 @@ import type { Problem } from '../dsl/yaml/problem.ts'
 /** Reads a file that a setting names. Throws `InputError` with the advice when that fails. */
 export async function readSettingsFile(title: string, file: string, advice: string): Promise<string> {
   try {
-    return await readText(file)
+    // Every step reads the inventory. With promises, that takes several times as long.
+    return readTextSync(file)
   } catch (error) {
     const reason = errorCodeOf(error) === 'ENOENT' ? 'does not exist' : `cannot be read (${messageOf(error)})`
     throw new InputError(`${title} ${file} ${reason}: ${advice}`, { cause: error })
