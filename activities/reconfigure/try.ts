@@ -17,6 +17,7 @@ import { stagedSuffix, withChanges } from './certificate-settings.ts'
 import { tlsPaths } from '../etcd/config/model-settings.ts'
 import { tlsPathsOnHost } from '../etcd/config/mounts.ts'
 import type { Changes } from './changes.ts'
+import { trialSettings } from './trial-settings.ts'
 
 export const settingsTry = defineAction({
   name: 'etcd.settings.try',
@@ -40,8 +41,7 @@ export const settingsTry = defineAction({
     const { found, running } = await readMember(remote, layout)
     const now = new Map([...(found ?? []), ...(running ?? [])])
     const changes = await filesOnHost(remote, layout, valuesOf(now), settings, stagedSuffix(context.run))
-    const [clients, peers] = schemes(withChanges(valuesOf(now), settings), layout)
-    const own = ownSettings(clients, peers)
+    const own = trialSettings(withChanges(valuesOf(now), settings), layout)
     try {
       await runThrowaway(context, {
         host: remote,
@@ -86,30 +86,6 @@ async function filesOnHost(
 }
 
 /**
- * Returns the settings that the throw-away etcd must not share with the member. It gets its own name, directory and ports,
- * and none of the settings that need a cluster or make etcd write or listen elsewhere.
- */
-function ownSettings(clients: string, peers: string): Changes {
-  const none = [
-    ...['wal-dir', 'force-new-cluster', 'log-outputs', 'log-output', 'listen-client-http-urls'],
-    ...['listen-metrics-urls', 'initial-cluster-state', 'initial-cluster-token', 'discovery'],
-    ...['discovery-token', 'discovery-endpoints', 'discovery-srv', 'initial-election-tick-advance'],
-    ...['experimental-initial-corrupt-check', 'pre-vote'],
-  ]
-  const [client, peer] = [`${clients}://127.0.0.1:@CLIENT@`, `${peers}://127.0.0.1:@PEER@`]
-  return {
-    ...Object.fromEntries(none.map((flag) => [flag, ''])),
-    name: 'try',
-    'data-dir': '@DIR@/data',
-    'initial-cluster': `try=${peer}`,
-    'listen-client-urls': client,
-    'advertise-client-urls': client,
-    'listen-peer-urls': peer,
-    'initial-advertise-peer-urls': peer,
-  }
-}
-
-/**
  * Returns the last arguments of the script: the text of a configuration file or "", and the command that starts etcd. Each
  * setting reaches etcd in the same way as on the member: by file, variable or flag.
  */
@@ -132,11 +108,6 @@ async function started(
   return ['', '/usr/bin/env', ...variables, program, ...flags]
 }
 
-/** Returns the schemes for clients and peers. With certificates it is always https, because etcd only reads them then. */
-function schemes(settings: ReadonlyMap<string, string>, { scheme }: EtcdLayout): readonly [string, string] {
-  return [settings.has('cert-file') ? 'https' : scheme, settings.has('peer-cert-file') ? 'https' : scheme]
-}
-
 /** Returns the last error message in etcd's log. */
 function lastError(log: string): string {
   const error = log
@@ -151,6 +122,9 @@ function lastError(log: string): string {
 /**
  * Arguments: the member's data directory, whose owner etcd runs as, then the result of `started`. The script replaces
  * `@DIR@`, `@CLIENT@` and `@PEER@` by the directory and the ports of the throw-away etcd.
+ *
+ * etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
+ * has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
  */
 const script = String.raw`
 data=$1 text=$2
@@ -161,6 +135,8 @@ throwaway_data=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
 throwaway_clean() { rm -rf "$throwaway_data"; }
 chmod 0700 "$throwaway_data"
 unset_settings
+said() { grep -q -E "$1" "$mark.log"; }
+blink() { sleep 0.05 2>/dev/null || sleep 1; }
 tries=0
 while :; do
   client=$(free_port) && peer=$(free_port) || exit 85
@@ -169,17 +145,22 @@ while :; do
   [ "$(id -u)" -ne 0 ] || chown -R "$throwaway_ids" "$throwaway_data"
   (
     n=$#
-    while [ "$n" -gt 0 ]; do word=$1; shift; n=$((n - 1)); set -- "$@" "$(filled "$word")"; done
+    while [ "$n" -gt 0 ]; do
+      word=$1 n=$((n - 1))
+      shift
+      case $word in *@*) word=$(filled "$word") ;; esac
+      set -- "$@" "$word"
+    done
     as_owner "$throwaway_ids" "$@"
   ) </dev/null >"$mark.log" 2>&1 &
   throwaway_register "$!"
-  while ! gone && ! grep -q 'ready to serve client requests' "$mark.log"; do nap; done
-  # etcd reads the certificates of its client port a moment after that message.
+  while ! gone && ! said 'ready to serve client requests'; do blink; done
   waited=0
-  while ! gone && [ "$waited" -lt 5 ]; do nap; waited=$((waited + 1)); done
-  gone || exit 0
+  while ! gone && ! said 'serving (insecure )?client (traffic|requests)' && [ "$waited" -lt 20 ]; do blink; waited=$((waited + 1)); done
+  # It has no data to save.
+  gone || { kill -KILL "$throwaway_pid"; wait "$throwaway_pid" 2>/dev/null; exit 0; }
   tries=$((tries + 1))
-  if grep -q 'address already in use' "$mark.log" && [ "$tries" -lt 5 ]; then throwaway_pid=; rm -rf "$throwaway_data/data"; continue; fi
+  if said 'address already in use' && [ "$tries" -lt 5 ]; then throwaway_pid=; rm -rf "$throwaway_data/data"; continue; fi
   # Leaves out the usage text that etcd prints after an error about a flag.
   grep -v -e '"level":"info"' -e '"level":"debug"' -e '^[[:space:]]' -e '^$' -e ':$' "$mark.log" | tail -n 6 | cut -c 1-600 >&2
   exit 85
