@@ -34,7 +34,7 @@ export async function localPrograms(directory: string): Promise<Programs | undef
 
 async function digestOf(path: string): Promise<string> {
   const hash = createHash('sha256')
-  for await (const part of createReadStream(path)) hash.update(part)
+  for await (const part of createReadStream(path, { highWaterMark: 1024 * 1024 })) hash.update(part)
   return hash.digest('hex')
 }
 

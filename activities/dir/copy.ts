@@ -56,7 +56,7 @@ export const copy = defineAction({
         toPath: path,
         key: jobKey(context, part),
         verify: exact,
-        keeps,
+        keeps: exact ? keeps : [...keeps, ...spareSegments],
         sealed: sealedSegments,
         signal: context.signal,
         onProgress: (progress) => context.progress(shown(progress)),
@@ -90,6 +90,12 @@ export const copy = defineAction({
     }
   },
 })
+
+/**
+ * A running member has one of these empty files ready as the next segment of its log, and removes it when it stops.
+ * Source: etcd 3.4 to 3.7, wal/file_pipeline.go.
+ */
+const spareSegments = ['0.tmp', '1.tmp'].flatMap((name) => [name, `member/wal/${name}`])
 
 interface Part {
   readonly part?: string

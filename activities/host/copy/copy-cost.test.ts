@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +13,7 @@ import { blockBytes } from './copy-manifest.ts'
 jest.setTimeout(60_000)
 
 /** Programs that read, hash or send blocks. */
-const counted = ['dd', 'b2sum', 'sha256sum', 'openssl', 'ssh']
+const counted = ['dd', 'b2sum', 'sha256sum', 'openssl', 'python3', 'ssh']
 
 const tools = mkdtempSync(join(tmpdir(), 'quorate-counted-'))
 const log = join(tools, 'log')
@@ -44,7 +45,7 @@ async function startedByCopy(name: string, more: Partial<CopyRequest> = {}): Pro
   return readFileSync(log, 'utf8').split('\n').slice(0, -1)
 }
 
-test('a copy starts fewer than five programs for each block, at both ends together', async () => {
+test('a copy starts fewer than one program for each block at both ends together, or five without Python', async () => {
   const startedFor = async (blocks: number): Promise<number> => {
     mkdirSync(join(lab.home('a'), `${blocks}`))
     writeFileSync(join(lab.home('a'), `${blocks}/file`), randomBytes(blocks * blockBytes))
@@ -52,8 +53,9 @@ test('a copy starts fewer than five programs for each block, at both ends togeth
   }
   const few = await startedFor(8)
   const more = (await startedFor(24)) - few
-  expect(few).toBeLessThan(60)
-  expect(more / 16).toBeLessThan(4.5)
+  const hasPython = process.platform === 'linux' && spawnSync('python3', ['-V']).status === 0
+  expect(few).toBeLessThan(hasPython ? 20 : 60)
+  expect(more / 16).toBeLessThan(hasPython ? 1 : 5)
 })
 
 test('the final copy reads the newest segment of a log, and a sealed one only if it has changed', async () => {

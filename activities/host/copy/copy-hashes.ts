@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { ActionError } from '../../common/failure.ts'
+import { pythonFunction } from '../files/shell-functions.ts'
 import { blockBytes, type Entry } from './copy-manifest.ts'
 
 /** Both ends of a copy hash their blocks with the same function. The names are those of OpenSSL. */
@@ -25,6 +26,16 @@ export function hashFor(ends: readonly string[]): HashName {
 /** Added to the directory of the hashes, it names the one for files that were sealed when they were hashed. */
 export const sealedSuffix = '.sealed'
 
+/** Prints the number and the hash of some blocks. Arguments: HASH FILE FIRST BLOCKS STRIDE. */
+const python = String.raw`
+import hashlib, sys
+new = {"sha256": hashlib.sha256, "blake2b512": hashlib.blake2b}[sys.argv[1]]
+file, out, data = open(sys.argv[2], "rb"), open(1, "wb", 0), memoryview(bytearray(${blockBytes}))
+for block in range(*map(int, sys.argv[3:])):
+  file.seek(block * len(data))
+  out.write(("%d %s\n" % (block, new(data[:file.readinto(data)]).hexdigest())).encode())
+`
+
 /**
  * Hashes the blocks of files, and keeps the hashes in a directory. A file that did not change since is not read again.
  * The hashes get the time when reading began, and count only while they are newer than the file. Their name has
@@ -36,18 +47,20 @@ const script = `
 LC_ALL=C
 export LC_ALL
 set -f
-name=$2 kept=$3 processes=4
+${pythonFunction}
+name=$2 kept=$3
 cd "$1" && mkdir -p "$kept" || exit 1
-if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
-  sum() { b2sum; }
-elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
-  sum() { openssl dgst "-$name" -r; }
-elif command -v sha256sum >/dev/null 2>&1; then
-  sum() { sha256sum; }
-else
-  sum() { shasum -a 256; }
-fi
 some() {
+  [ "$blocks" -gt 1 ] && in_python '${python}' "$name" "./$path" "$1" "$blocks" "$processes" && return
+  if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
+    sum() { b2sum; }
+  elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
+    sum() { openssl dgst "-$name" -r; }
+  elif command -v sha256sum >/dev/null 2>&1; then
+    sum() { sha256sum; }
+  else
+    sum() { shasum -a 256; }
+  fi
   block=$1
   while [ "$block" -lt "$blocks" ]; do
     found=$(dd if="./$path" bs=65536 skip=$((block * ${blockBytes / 65536})) count=${blockBytes / 65536} 2>/dev/null | sum)
@@ -63,7 +76,7 @@ while read -r blocks && IFS= read -r path; do
   [ -n "$stamp" ] && [ "$hashes" -nt "./$path" ] || hashes=$kept/$path.$name.$stamp
   if [ ! "$hashes" -nt "./$path" ]; then
     : >"$kept/began.$$"
-    first=0
+    first=0 processes=$((blocks > 16 ? 4 : 2))
     {
       while [ "$first" -lt "$processes" ] && [ "$first" -lt "$blocks" ]; do
         some "$first" &

@@ -60,8 +60,7 @@ test('a long range is split', () => {
     manifest([]),
   )
   expect(plan.ranges.map(({ block, count }) => [block, count])).toEqual([
-    [0, 8],
-    [8, 8],
+    [0, 16],
     [16, 4],
   ])
 })

@@ -26,7 +26,7 @@ export interface Plan {
 }
 
 /** Limits a range, so that the progress is visible and a broken connection costs little. */
-const rangeBlocks = 8
+const rangeBlocks = 16
 
 /** Plans the changes that make `to` identical to `from`. Blocks without a hash count as different. */
 export function planCopy(from: Manifest, to: Manifest): Plan {

@@ -3,6 +3,7 @@ import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { type DataPlace, logApart, logWithin } from './names.ts'
 import { newestSegment } from './scripts.ts'
+import { pythonFunction } from './shell-functions.ts'
 import { type Identity, readIdentity } from './wal-head.ts'
 
 /** A data directory on a host. */
@@ -120,9 +121,16 @@ done
 exit 0
 `
 
-const logEndScript = String.raw`${newestSegment}
+/** Prints the number of bytes in a file that are not zero. */
+const notZero = String.raw`
+import sys
+file, zeros = open(sys.argv[1], "rb"), bytes(65536)
+print(sum(len(part) - part.count(0) for part in iter(lambda: file.read(65536), b"") if part != zeros))
+`
+
+const logEndScript = String.raw`${newestSegment}${pythonFunction}
 newest_in "$1"
 [ -n "$newest" ] || { echo "there is no segment in $1" >&2; exit 1; }
 printf '%s ' "$(basename -- "$newest")"
-LC_ALL=C tr -d '\000' <"$newest" | wc -c
+in_python '${notZero}' "$newest" || LC_ALL=C tr -d '\000' <"$newest" | wc -c
 `

@@ -5,6 +5,14 @@ elif command -v sha256sum >/dev/null 2>&1; then digest() { sha256sum | cut -c 1-
 else digest() { shasum -a 256 | cut -c 1-64; }; fi
 `
 
+/**
+ * Shell function `in_python PROGRAM ARGUMENTS`, for work that takes the shell many processes. It fails if the host has no
+ * Python, and the caller then does the work itself. It is only for Linux, because macOS would offer to install Python.
+ */
+export const pythonFunction = String.raw`
+in_python() { [ -d /proc/self ] && python3 -I -S -c "$@" </dev/null 2>/dev/null; }
+`
+
 /** Shell function `free_kib DIRECTORY`: prints the free space of a directory's disk in KiB. */
 export const freeFunction = String.raw`
 free_kib() { df -Pk "$1" | awk 'NR > 1 { for (i = 2; i <= NF; i++) if ($i ~ /^[0-9]+%$/) { print $(i - 1); exit } }'; }

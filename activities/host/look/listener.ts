@@ -50,6 +50,7 @@ async function untilOpen(
   })
   const open = until(async () => ((await portsSeenFrom(host, [at]))[0] === 'closed' ? undefined : true), {
     timeoutMs: 10_000,
+    everyMs: 50,
     signal,
     overdue: () => new ActionError(`Nothing listened on ${where} within 10 s.`),
   })
@@ -64,6 +65,6 @@ pid=$!
 trap 'kill "$pid" 2>/dev/null; rm -f "$3" "$3.log"' EXIT
 trap 'exit 1' HUP INT TERM
 n=0
-while [ -e "$3" ] && kill -0 "$pid" 2>/dev/null && [ "$n" -lt 150 ]; do sleep 0.2; n=$((n + 1)); done
+while [ -e "$3" ] && kill -0 "$pid" 2>/dev/null && [ "$n" -lt 600 ]; do sleep 0.05; n=$((n + 1)); done
 kill -0 "$pid" 2>/dev/null || { cat "$3.log" >&2; exit 1; }
 `
