@@ -1,0 +1,44 @@
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { Connection } from '../../activities/host/ssh/connection.ts'
+import { Login } from '../../activities/host/ssh/login.ts'
+import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+
+// Each command is a round trip to a host. A command that only reads uses an open shell, and all others open a session.
+
+jest.setTimeout(120_000)
+
+const commands = jest.spyOn(Connection.prototype, 'run')
+const sessions = jest.spyOn(Login.prototype, 'exec')
+
+let at: LabActions
+beforeAll(async () => {
+  at = await startLabActions({})
+})
+afterAll(() => at?.close())
+
+test('only the first of many questions to a host opens sessions', async () => {
+  const host = at.environment.hosts(at.inventory()).host('h1')
+  await host.exec({ reads: true, argv: ['true'] })
+  sessions.mockClear()
+  for (let time = 0; time < 10; time++) await host.exec({ reads: true, argv: ['true'] })
+  expect(sessions).not.toHaveBeenCalled()
+})
+
+test.each([
+  ['etcd.inspect', {}, 0, 0],
+  ['service.status', { host: 'h1' }, 4, 0],
+  ['etcd.backup', {}, 4, 5],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 7, 8],
+  ['service.restart', { host: 'h1' }, 5, 1],
+  ['service.stop', { host: 'h1' }, 12, 1],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 10, 13],
+  ['service.disable', { host: 'h1' }, 1, 1],
+  ['service.enable', { host: 'h1' }, 1, 1],
+  ['service.start', { host: 'h1' }, 7, 1],
+])('%s with %j sends at most %d commands that read and %d others', async (action, input, reads, others) => {
+  commands.mockClear()
+  await at.act(action, input)
+  const reading = commands.mock.calls.filter(([, options]) => options?.reads === true).length
+  expect(reading).toBeLessThanOrEqual(reads)
+  expect(commands.mock.calls.length - reading).toBeLessThanOrEqual(others)
+})
