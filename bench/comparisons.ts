@@ -36,6 +36,9 @@ interface Comparison {
   readonly goal?: string
 }
 
+/** See `World.alike`. Its number is that of the actions that the runbook runs one after another in the measured time. */
+const alike = 'bash with proofs and Temporal'
+
 type Work = () => Promise<void>
 
 export const procedures = {
@@ -50,6 +53,7 @@ export const procedures = {
       title: 'rolling restart',
       methods: {
         bash: () => measured(() => world.bash('restart.sh')),
+        [alike]: () => measured(() => world.alike(13, 'restart.sh')),
         Quorate: quorate({ tryFirst: 'false' }),
         'Quorate with its trial': quorate({}),
         ...(ansible && { Ansible: () => measured(() => ansible(join(peersDirectory, 'restart.yml'))) }),
@@ -57,6 +61,7 @@ export const procedures = {
       comparisons: [
         { figure: 'whole run', peer: 'bash', goal: '1.0' },
         { figure: 'whole run', peer: 'bash', quorate: 'Quorate with its trial', goal: '1.2' },
+        { figure: 'whole run', peer: alike },
         { figure: 'whole run', peer: 'Ansible' },
         { figure: 'downtime of a member', peer: 'bash', goal: '1.0' },
         { figure: 'longest gap between writes', peer: 'bash', goal: '1.0' },
@@ -73,12 +78,15 @@ export const procedures = {
       title: 'move of a member with 540 MB',
       methods: {
         bash: () => measured(() => world.bash('move.sh', 'h3', 'h4')),
+        [alike]: () => measured(() => world.alike(17, 'move.sh', 'h3', 'h4')),
         Quorate: () =>
           measured(() => world.quorate('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })),
       },
       comparisons: [
         { figure: 'downtime of a member', peer: 'bash', goal: '0.8' },
+        { figure: 'downtime of a member', peer: alike },
         { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: alike },
       ],
     }
   },
@@ -93,10 +101,14 @@ export const procedures = {
       title: 'upgrade from 3.5 to 3.6',
       methods: {
         bash: () => measured(() => world.bash('upgrade.sh', version)),
+        [alike]: () => measured(() => world.alike(27, 'upgrade.sh', version)),
         Quorate: () =>
           measured(() => world.quorate('etcd-rolling-upgrade', { version, soak: '0s', ask: 'false' })),
       },
-      comparisons: [{ figure: 'whole run', peer: 'bash', goal: '1.0' }],
+      comparisons: [
+        { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: alike },
+      ],
     }
   },
 
@@ -110,9 +122,13 @@ export const procedures = {
       title: 'restore from a snapshot',
       methods: {
         bash: () => measured(() => world.bash('restore.sh', 'h1', snapshot)),
+        [alike]: () => measured(() => world.alike(12, 'restore.sh', 'h1', snapshot)),
         Quorate: () => measured(() => world.quorate('etcd-restore-snapshot', inputs)),
       },
-      comparisons: [{ figure: 'first write', peer: 'bash', goal: '1.0' }],
+      comparisons: [
+        { figure: 'first write', peer: 'bash', goal: '1.0' },
+        { figure: 'first write', peer: alike },
+      ],
     }
   },
 

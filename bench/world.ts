@@ -11,7 +11,7 @@ import { packageRoot } from '../lab/layout.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import { startTemporal } from '../lab/temporal.ts'
-import { type BareWorker, startBareWorker } from './bare.ts'
+import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
 import { processorMs } from './usage.ts'
 
 /** Hosts with a cluster that Quorate and the scripts in `peers/` can change. */
@@ -25,6 +25,11 @@ export interface World {
   readonly peerEnvironment: Readonly<Record<string, string>>
   /** Runs a script of `peers/`. Throws if it fails. */
   bash(script: string, ...args: readonly string[]): Promise<void>
+  /**
+   * Runs so many empty steps on Temporal, and then the script with the checks of Quorate. That shows what durable steps and
+   * these checks cost without any code of Quorate.
+   */
+  alike(steps: number, script: string, ...args: readonly string[]): Promise<void>
   /** Runs a runbook with `quorate run`. Throws unless the run succeeds. */
   quorate(runbook: string, inputs: Readonly<Record<string, string>>): Promise<void>
   close(): Promise<void>
@@ -62,8 +67,9 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
     })
     closers.push(() => lab.stop())
     const finder = createBinaryFinder({ onProgress: say })
+    const { path: binary } = await finder.temporal()
     const temporal = await startTemporal({
-      binary: (await finder.temporal()).path,
+      binary,
       logFile: join(directory, 'temporal.log'),
       databaseFile: join(directory, 'temporal.db'),
     })
@@ -93,6 +99,10 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
       QUORATE_HOME: directory,
       QUORATE_RUNBOOKS: own,
     }
+    const bash = async (script: string, args: readonly string[], proofs: boolean): Promise<void> => {
+      const env = { ...process.env, ...peerEnvironment, PROOFS: proofs ? 'yes' : '' }
+      await runCommand('bash', [join(peersDirectory, script), ...args], { timeoutMs: TIMEOUT_MS, env })
+    }
     return {
       lab,
       directory,
@@ -100,9 +110,13 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
       workerPid,
       bare,
       peerEnvironment,
-      async bash(script, ...args) {
-        const env = { ...process.env, ...peerEnvironment }
-        await runCommand('bash', [join(peersDirectory, script), ...args], { timeoutMs: TIMEOUT_MS, env })
+      bash: (script, ...args) => bash(script, args, false),
+      async alike(steps, script, ...args) {
+        await runCommand(binary, bareRun(temporal.address, steps), {
+          timeoutMs: TIMEOUT_MS,
+          env: quorateEnvironment,
+        })
+        await bash(script, args, true)
       },
       async quorate(runbook, inputs) {
         const given = Object.entries(inputs).map(([name, value]) => `--input=${name}=${value}`)

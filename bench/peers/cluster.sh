@@ -13,14 +13,17 @@ fail() {
   exit 1
 }
 
+# With PROOFS set, the procedures also make the slow checks of Quorate that an operator would leave out.
+proofs() { [ -n "${PROOFS:-}" ]; }
+
 # on HOST SCRIPT: runs a script on a host as root.
 on() { ssh -F "$SSH_CONFIG" "$1" "sudo sh -c $(printf %q "$2")"; }
 
-# on_members SCRIPT: runs a script on the hosts of all members at once.
-on_members() {
+# for_members FUNCTION ARGUMENTS: calls a function for the hosts of all members at once, with the host as its first argument.
+for_members() {
   local host job jobs=''
   for host in $members; do
-    on "$host" "$1" &
+    "$1" "$host" "${@:2}" &
     jobs+=" $!"
   done
   for job in $jobs; do wait "$job"; done
@@ -96,8 +99,31 @@ hand_over() {
 
 # backup HOST FILE: saves a snapshot of the member on a host, and checks it.
 backup() {
+  if proofs; then
+    proven_backup "$1" "$data.${2##*/}"
+    return
+  fi
   ETCDCTL_ENDPOINTS=$(client_url "$1") etcdctl snapshot save "$2" >/dev/null 2>&1
   etcdutl snapshot status "$2" >/dev/null
+}
+
+# check_snapshot FILE: prints a script that checks the SHA-256 at the end of a snapshot, which etcdutl does not.
+check_snapshot() {
+  echo "[ \$(head -c -32 $1 | openssl dgst -sha256 -r | cut -c -64) = \$(tail -c 32 $1 | od -An -v -tx1 | tr -d ' \\n') ]"
+}
+
+# proven_backup HOST FILE: saves the snapshot on that host, checks it, and notes what a restore must bring back.
+proven_backup() {
+  on "$1" "set -e
+    PATH=/opt/etcd/current:\$PATH
+    cd /etc/etcd/pki
+    export ETCDCTL_ENDPOINTS=$(client_url "$1") ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=server.crt ETCDCTL_KEY=server.key
+    etcdctl snapshot save $2 >/dev/null 2>&1
+    $(check_snapshot "$2") &
+    revision=\$(etcdutl snapshot status $2 | cut -d , -f 2)
+    etcdctl endpoint hashkv --rev \$revision >$2.txt
+    etcdctl get '' --from-key --count-only -w fields --rev \$revision >>$2.txt
+    wait \$!"
 }
 
 if [ "$0" = "${BASH_SOURCE[0]}" ]; then "$@"; fi

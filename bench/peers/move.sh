@@ -8,13 +8,16 @@ same_data
 on "$to" "! systemctl is-active --quiet etcd && [ ! -e $data/member ]" || fail "$to already has a member."
 id=$(member_id "$from")
 others=$(leader_last | grep -v "^$from\$")
-backup "${others%%$'\n'*}" "$BACKUPS/before.db"
+backup "${others%%$'\n'*}" "$BACKUPS/before.db" &
 on "$from" "sed 's/${!from}:/${!to}:/g; s/\(CLUSTER_STATE\)=.*/\1=existing/' /etc/etcd/etcd.env" |
   on "$to" 'cat >/etc/etcd/etcd.env'
 # rsync ends with 24 if a file was gone before it was copied.
 on "$from" "rsync -aW --rsync-path='sudo rsync' $data/ $to:$data/ || [ \$? = 24 ]"
+! proofs || on "$to" "sync -f $data"
+wait $!
 
 until_healthy
+! proofs || same_data
 hand_over "$from"
 # The times of files do not tell whether etcd has written to them, because it maps the database into its memory.
 on "$from" "set -e
@@ -22,6 +25,12 @@ on "$from" "set -e
   systemctl mask --quiet --runtime etcd
   rsync -aI --inplace --no-whole-file --delete --rsync-path='sudo rsync' $data/ $to:$data/
   mv $data $data.moved"
+if proofs; then
+  # After a loss of power, etcd starts on the new host with all of its data, and not on the old one.
+  on "$from" 'systemctl disable --quiet etcd' &
+  on "$to" "sync -f $data && systemctl enable --quiet etcd"
+  wait $!
+fi
 etcdctl member update "$id" --peer-urls="$(peer_url "$to")" >/dev/null
 on "$to" 'systemctl start etcd'
 

@@ -6,7 +6,7 @@ version=$1
 same_data
 # etcd 3.6 does not start with data of the API v2.
 sums=$(cd "$BINARIES/$version" && sha256sum etcd etcdctl etcdutl)
-on_members "set -e
+for_members on "set -e
   cd /opt/etcd/$version
   echo '$sums' | sha256sum --check --quiet
   /opt/etcd/current/etcdutl check v2store --data-dir $data >/dev/null 2>&1"
@@ -17,6 +17,10 @@ for host in $order; do
   until_healthy
   hand_over "$host"
   on "$host" "systemctl stop etcd && ln -sfn $version /opt/etcd/current && systemctl start etcd"
+  if proofs; then
+    until_healthy
+    same_data
+  fi
 done
 until_healthy
 etcdctl endpoint status -w json | jq -e --arg version "$version" 'all(.[]; .Status.version == $version)' >/dev/null ||
