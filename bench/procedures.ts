@@ -1,5 +1,5 @@
 // Compares Quorate with bash, Ansible and Temporal alone on the same hosts: `npm run bench`. Needs Linux and root. A round
-// takes five to fifteen minutes on two cores.
+// takes about ten minutes on two cores.
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
