@@ -55,7 +55,7 @@ test('a copy starts fewer than one program for each block at both ends together,
   const more = (await startedFor(24)) - few
   const hasPython = process.platform === 'linux' && spawnSync('python3', ['-V']).status === 0
   expect(few).toBeLessThan(hasPython ? 20 : 60)
-  expect(more / 16).toBeLessThan(hasPython ? 1 : 5)
+  expect(more / 16).toBeLessThan(hasPython ? 1 : 4.5)
 })
 
 test('the final copy reads the newest segment of a log, and a sealed one only if it has changed', async () => {

@@ -50,17 +50,17 @@ set -f
 ${pythonFunction}
 name=$2 kept=$3
 cd "$1" && mkdir -p "$kept" || exit 1
+if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
+  sum() { b2sum; }
+elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
+  sum() { openssl dgst "-$name" -r; }
+elif command -v sha256sum >/dev/null 2>&1; then
+  sum() { sha256sum; }
+else
+  sum() { shasum -a 256; }
+fi
 some() {
   [ "$blocks" -gt 1 ] && in_python '${python}' "$name" "./$path" "$1" "$blocks" "$processes" && return
-  if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
-    sum() { b2sum; }
-  elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
-    sum() { openssl dgst "-$name" -r; }
-  elif command -v sha256sum >/dev/null 2>&1; then
-    sum() { sha256sum; }
-  else
-    sum() { shasum -a 256; }
-  fi
   block=$1
   while [ "$block" -lt "$blocks" ]; do
     found=$(dd if="./$path" bs=65536 skip=$((block * ${blockBytes / 65536})) count=${blockBytes / 65536} 2>/dev/null | sum)
