@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { systemd } from '../../activities/etcd/managers/systemd.ts'
 import { untilSound } from '../support/membership.ts'
 import {
   lostRevisions,
@@ -57,11 +58,53 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(result.outputs).toMatchObject({ member, from, to, agree: true })
     await untilSound(world, names)
     expect(await ids()).toEqual(before)
+    // etcd has shut down in order, and systemd counts its end as clean.
+    const { stdout: log } = await world.lab.run(from, [
+      'journalctl',
+      '--unit=etcd',
+      '--lines=200',
+      '--output=cat',
+    ])
+    expect(log).toMatch(/stopped remote peer.*Deactivated successfully/s)
     expect((await world.lab.run(from, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
     // The fence contains the ID of the run, which the advice of etcd-inspect names.
     const note = await world.lab.run(from, ['cat', '/var/lib/quorate/fenced_var_lib_etcd'])
     expect(note.stdout.trim()).toMatch(/^test-\d+-\d+$/)
   }, 180_000)
+
+  // No etcd holds still between the steps of its shutdown, so a shell with its name and its open file stands in.
+  test.each([
+    ['etcd', 'member/snap/db', 'signal after closing'],
+    ['etcd', '0.wal', 'signal after closing'],
+    ['etcd', 'other', 'no signal'],
+    ['k3s', 'member/snap/db', 'no signal'],
+  ])(
+    'the stop of a program %s that has %s open: %s',
+    async (name, file, expected) => {
+      const program = `trap 'echo signal while open >said; exit' HUP
+      trap 'stopping=yes' TERM
+      exec 3>${file}
+      systemd-notify --ready
+      until [ "$stopping" ]; do sleep 0.05; done
+      sleep 0.5
+      trap 'echo signal after closing >said; exit' HUP
+      exec 3>&-
+      for _ in $(seq ${expected === 'no signal' ? 5 : 300}); do sleep 0.1; done
+      echo no signal >said`
+      const script = `set -e
+      cd "$(mktemp -d -p /var/lib)"
+      mkdir -p member/snap
+      cp /bin/sh ${name}
+      printf '%s' "$0" >program
+      systemd-run --unit=stand-in --same-dir -p Type=notify -p NotifyAccess=all -p KillMode=mixed ./${name} program
+      "$@"
+      cat said`
+      const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service' })
+      const ran = await world.lab.run('h5', ['sh', '-c', script, program, ...stop])
+      expect(ran).toMatchObject({ code: 0, stdout: `${expected}\n` })
+    },
+    60_000,
+  )
 
   let dead: string
   test('a dead member is replaced, and the run waits while a second member is dead', async () => {

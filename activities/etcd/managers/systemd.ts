@@ -9,7 +9,7 @@ export function systemd({ unit }: SystemdService): ServiceManager {
   const run = (text: string) => ['sh', '-c', `${common}${text}`, 'systemd', unit]
   return {
     start: run(startScript),
-    stop: ['systemctl', 'stop', unit],
+    stop: ['sh', '-c', stopScript, 'systemd', unit],
     status: run(statusScript),
     enable: run(enableScript),
     disable: run(disableScript),
@@ -89,6 +89,30 @@ while :; do
   waited=$((waited + 1))
 done
 exit 0
+`
+
+/**
+ * After etcd has answered its clients and closed its log and its database, it waits a second for connections of peers that
+ * it no longer serves. SIGHUP ends that wait, and systemd counts it as a clean end. A process that has one of these files
+ * open, that never had one, or that is not etcd, gets no such signal.
+ * Source: etcd 3.4 to 3.7, `Close` in embed/etcd.go; `SuccessExitStatus` in systemd.service(5).
+ */
+const stopScript = String.raw`
+pid=$(systemctl show --property=MainPID "$1")
+pid=${'$'}{pid#*=}
+look() {
+  case $({ read -r name <"/proc/$pid/comm" && [ "$name" = etcd ] && ls -l "/proc/$pid/fd"; } 2>/dev/null) in
+    */member/snap/* | *.wal*) data=open ;;
+    *socket:*) data=closed ;;
+    *) data=unknown ;;
+  esac
+}
+look
+[ "$data" = open ] || exec systemctl stop "$1"
+systemctl stop "$1" &
+while [ "$data" = open ] && kill -0 $! 2>/dev/null && sleep 0.03 2>/dev/null; do look; done
+[ "$data" != closed ] || kill -HUP "$pid" 2>/dev/null
+wait $!
 `
 
 const enableScript = String.raw`
