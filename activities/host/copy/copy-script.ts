@@ -13,7 +13,7 @@ import { shellCommand } from '../ssh/quote.ts'
  *   files       file names, one per line; senders refer to a file by its line number and cannot choose a path
  *   receiver.*  `PID STAMP` of each receiver that may still write
  * The source has WORKDIR/transfers/ID/ only while it sends. It contains the key, the destination's host key and the
- * ranges.
+ * ranges. Beside it is ID.link, the socket of its connection to the destination, which later passes use again.
  */
 
 /** The block size of `dd`: the capacity of a pipe. */
@@ -22,7 +22,7 @@ const blockPieces = blockBytes / pieceBytes
 
 /**
  * Writes blocks to a file. Arguments: DIR TOKEN REQUEST. REQUEST is `hello`, or `put FILE BLOCK` with the data on
- * stdin.
+ * stdin. It may begin with `as TOKEN`, because a connection keeps the token of the pass that opened it.
  */
 const receiver = `
 umask 077
@@ -32,6 +32,7 @@ set -f
 ${stampFunction}
 dir=$1 token=$2
 set -- $3
+[ "$1" != as ] || [ $# -lt 3 ] || { token=$2; shift 2; }
 mine() {
   read -r now rest <"$dir/token" && [ "$now" = "$token" ] && return
   echo "a newer pass of this copy has started" >&2
@@ -140,41 +141,58 @@ if [ -f "$file" ]; then cp -p "$file" "$new"; else : >"$new"; fi || exit 1
 } >"$new"
 mv "$new" "$file"`
 
+/** Shell function that closes the connection of `id`. Its path is relative, because that of a socket must be short. */
+const hangUpFunction = `
+hang_up() {
+  [ ! -S "$id.link" ] || { ssh -F /dev/null -o ControlPath="$id.link" -O exit "$id" >/dev/null 2>&1; rm -f "$id.link"; }
+}`
+
+/** Closes the connection of the source, and removes the directories that it needed. Arguments: DIR NEEDED… */
+const leave = `${hangUpFunction}
+id=\${1##*/}
+! cd "\${1%/*}" 2>/dev/null || hang_up
+shift
+rm -rf "$@"`
+
 /**
- * Sends ranges over one SSH connection. After each range it prints the number of bytes sent so far.
+ * Sends ranges over one SSH connection. After each range it prints the number of bytes sent so far. After a success the
+ * connection stays open for two minutes, so that the last pass need not log in while the member is down.
  * Arguments: DIR ROOT ADDRESS PORT USER TOKEN; stdin: sections `= key`, `= known_hosts` and `= ranges`.
  * Exit codes: 75 the source has no ssh or cannot reach the destination; 76 the destination did not accept a range.
  */
-const send = `
+const send = `${hangUpFunction}
 umask 077
 dir=$1 root=$2 address=$3 port=$4 user=$5 token=$6
 rm -rf "$dir"
-mkdir -p "$dir" && cd "$dir" || exit 1
-trap 'ssh -F /dev/null -o ControlPath=link -O exit "$address" >/dev/null 2>&1; cd /; rm -rf "$dir"' EXIT
+id=\${dir##*/}
+mkdir -p "$dir" && cd "\${dir%/*}" || exit 1
+trap '[ $? -eq 0 ] || hang_up; rm -rf "$dir"' EXIT
 trap 'exit 1' HUP INT TERM
 while IFS= read -r line; do
   case $line in
-  '= '*) part=\${line#= }; : >"$part" ;;
+  '= '*) part=$id/\${line#= }; : >"$part" ;;
   *) printf '%s\\n' "$line" >>"$part" ;;
   esac
 done
 command -v ssh >/dev/null 2>&1 || { echo "there is no ssh here" >&2; exit 75; }
 link() {
-  ssh -F /dev/null -i key -p "$port" -l "$user" -o ControlPath=link -o ControlMaster=auto -o ControlPersist=60 \\
+  ssh -F /dev/null -i "$id/key" -p "$port" -l "$user" -o ControlPath="$id.link" -o ControlMaster=auto -o ControlPersist=120 \\
     -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o PreferredAuthentications=publickey \\
-    -o StrictHostKeyChecking=yes -o UserKnownHostsFile=known_hosts -o GlobalKnownHostsFile=/dev/null \\
+    -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$id/known_hosts" -o GlobalKnownHostsFile=/dev/null \\
     -o ClearAllForwardings=yes -o ForwardAgent=no -o Compression=no -o LogLevel=ERROR \\
     -o ConnectTimeout=5 -o ServerAliveInterval=5 -o ServerAliveCountMax=3 \\
     -o Ciphers=aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com,aes256-ctr,aes128-ctr \\
-    "$address" "$1"
+    "$address" "as $token $1"
 }
-[ "$(link hello </dev/null)" = "ready $token" ] || { echo "cannot log in to $user@$address:$port from here" >&2; exit 75; }
+ready() { [ "$(link hello </dev/null)" = "ready $token" ]; }
+{ [ -S "$id.link" ] && ready; } || { hang_up; ready; } ||
+  { echo "cannot log in to $user@$address:$port from here" >&2; exit 75; }
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
   dd if="$root/$path" bs=${pieceBytes} skip=$((block * ${blockPieces})) count=$((count * ${blockPieces})) 2>/dev/null | link "put $file $block" || exit 76
   sent=$((sent + bytes))
   echo "$sent"
-done <ranges`
+done <"$id/ranges"`
 
 export const openArgv = (dir: string, root: string, token: string, key: string): readonly string[] => [
   ...inShell('open', open),
@@ -200,6 +218,12 @@ export const flushArgv = (root: string): readonly string[] => [...inShell('flush
 export const finishArgv = (root: string, flushes: boolean, needed: readonly string[]): readonly string[] => [
   ...inShell('finish', flushes ? flushAndFinish : finish),
   root,
+  ...needed,
+]
+
+export const leaveArgv = (dir: string, needed: readonly string[]): readonly string[] => [
+  ...inShell('leave', leave),
+  dir,
   ...needed,
 ]
 

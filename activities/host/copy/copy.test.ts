@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
 import {
   appendFileSync,
@@ -115,6 +115,35 @@ test.each(['direct', 'relay'] as const)(
     expect(readdirSync(join(lab.home('b'), 'quorate', 'transfers'))).toEqual([])
   },
 )
+
+test.each([
+  ['uses the connection of the copy before', false],
+  ['logs in again if the connection of the copy before has died', true],
+])('an exact copy %s, and closes it', async (_name, dies) => {
+  const cwd = join(lab.home('a'), 'quorate', 'transfers')
+  const links = () => readdirSync(cwd).filter((name) => name.endsWith('.link'))
+  const master = () => {
+    const args = ['-F', '/dev/null', '-S', links()[0] ?? 'none', '-O', 'check', 'b']
+    return Number(/pid=(\d+)/.exec(spawnSync('ssh', args, { cwd, encoding: 'utf8' }).stderr)?.[1])
+  }
+  await copy({ verify: false, key: `warm-${number}` })
+  expect(readFileSync(keysOfB(), 'utf8')).not.toContain('quorate-copy')
+  const first = master()
+  expect(first).toBeGreaterThan(0)
+  if (dies) process.kill(first, 'SIGKILL')
+  write(source, 'member/wal/1.wal', 'more')
+  let second = NaN
+  const result = await copy({
+    onProgress({ phase }) {
+      if (phase === 'proving') second = master()
+    },
+  })
+  expect(result).toMatchObject({ via: 'direct', bytesSent: 4 })
+  expect(contents(target)).toEqual(contents(source))
+  expect(second).toBeGreaterThan(0)
+  expect(second !== first).toBe(dies)
+  expect(links()).toEqual([])
+})
 
 test('blocks of zeros are not sent', async () => {
   expect((await copy()).bytesSent).toBe(4 * blockBytes + 1000)
@@ -377,6 +406,9 @@ test('a receiver accepts only known file numbers with the current token', async 
     expect([odd, await receive(odd)]).toEqual([odd, 78])
   }
   expect(await receive('put 1 0', 'another')).toBe(77)
+  expect(await receive('as another put 1 0')).toBe(77)
+  expect(await receive('as', 'another')).toBe(77)
+  expect(await receive(`as ${token} hello`, 'another')).toBe(0)
   expect(existsSync(join(target, 'file'))).toBe(false)
   expect(await receive('put 1 0')).toBe(0)
   expect(readFileSync(join(target, 'file'), 'utf8')).toBe('data')

@@ -24,7 +24,7 @@ import {
 } from './copy-manifest.ts'
 import { firstDifference, isEmpty, type Plan, planCopy } from './copy-plan.ts'
 import { relay } from './copy-relay.ts'
-import { finishArgv, flushArgv } from './copy-script.ts'
+import { finishArgv, flushArgv, leaveArgv } from './copy-script.ts'
 import { type CopyProgress, type Route, type Sent, takeOver, type Transfer } from './copy-transfer.ts'
 import { SshHost } from '../ssh/hosts.ts'
 import { jobDirectory } from '../ssh/job.ts'
@@ -302,9 +302,10 @@ async function sendPass(transfer: Transfer, plan: Plan, route: Route, mayRelay: 
   return relay(transfer, plan, files, token, { via: 'relay', viaBecause: sent })
 }
 
-async function forgetHashesOfSource(transfer: Transfer, ...more: readonly string[]): Promise<void> {
-  const { from } = transfer
-  const argv = ['rm', '-rf', keptHashes(transfer, 'from'), ...more]
+const forgetHashesOfSource = (transfer: Transfer, ...more: readonly string[]): Promise<void> =>
+  cleanSource(transfer, ['rm', '-rf', keptHashes(transfer, 'from'), ...more])
+
+async function cleanSource({ from }: Transfer, argv: readonly string[]): Promise<void> {
   const { code, stderr } = await from.exec({ argv, privileged: true })
   if (code !== 0)
     throw new ActionError(`Old hashes on ${from.name} could not be removed: ${redactedEnd(stderr, 500)}`)
@@ -312,14 +313,14 @@ async function forgetHashesOfSource(transfer: Transfer, ...more: readonly string
 
 async function finish(transfer: Transfer, flush: boolean): Promise<void> {
   transfer.report({ phase: 'finishing', doneBytes: 0, totalBytes: 0 })
-  const { to, toDir, toPath } = transfer
+  const { fromDir, to, toDir, toPath } = transfer
   const [{ code, stderr }] = await Promise.all([
     to.exec({
       argv: finishArgv(toPath, flush, [toDir, keptHashes(transfer, 'to')]),
       privileged: true,
       timeoutMs: 300_000,
     }),
-    forgetHashesOfSource(transfer, sealedHashes(transfer)),
+    cleanSource(transfer, leaveArgv(fromDir, [keptHashes(transfer, 'from'), sealedHashes(transfer)])),
     revoke(transfer),
   ])
   if (code !== 0)
