@@ -12,7 +12,8 @@ export class Shells {
   readonly #start: StartShell
   readonly #idle: Idle[] = []
   readonly #waiting: Waiting[] = []
-  #count = 0
+  /** The rights of each open shell. */
+  readonly #open: string[] = []
   #most = MOST
 
   constructor(start: StartShell) {
@@ -20,22 +21,26 @@ export class Shells {
   }
 
   /**
-   * Returns a shell that runs no command. If all are busy, waits a moment for one, because most commands are short.
-   * Returns undefined if none gets free.
+   * Returns a shell that runs no command. If all are busy, waits for one, because most commands are short. Returns
+   * undefined if none gets free for a moment.
    */
   async take(rights: readonly string[]): Promise<OpenShell | undefined> {
-    const idle = this.#idle.find((each) => each.rights === rights.join(' '))
+    const wanted = rights.join(' ')
+    const idle = this.#idle.find((each) => each.rights === wanted)
     if (idle) return this.#remove(idle).shell
     if (this.#most === 0) return undefined
-    if (this.#count >= this.#most) return this.#next(rights.join(' '))
-    this.#count++
+    const alike = this.#open.filter((each) => each === wanted).length
+    // One place stays free for commands with other rights.
+    if (this.#open.length >= this.#most || alike >= this.#most - 1) return this.#next(wanted)
+    this.#open.push(wanted)
+    const forget = () => this.#open.splice(this.#open.indexOf(wanted), 1)
     try {
       const channel = await this.#start(rights)
-      channel.once('close', () => this.#count--)
+      channel.once('close', forget)
       return new OpenShell(channel)
     } catch {
       // The host allows few sessions, so other commands need all of them.
-      this.#count--
+      forget()
       this.#most = 0
       for (const each of [...this.#idle]) this.#remove(each).shell.close()
       return undefined
@@ -45,8 +50,10 @@ export class Shells {
   /** Keeps a shell for the next command. Closes it if there is none for a minute. */
   keep(shell: OpenShell, rights: readonly string[]): void {
     if (this.#most === 0) return shell.close()
-    const waiting = this.#waiting.find((each) => each.rights === rights.join(' '))
-    if (waiting) return waiting.give(shell)
+    const [next, ...later] = this.#waiting.filter((each) => each.rights === rights.join(' '))
+    // The queue moves. Sessions of their own would only make a busy host slower.
+    for (const { timer } of later) timer.refresh()
+    if (next) return next.give(shell)
     const timer = setTimeout(() => this.#remove(idle).shell.close(), IDLE_MS).unref()
     const idle: Idle = { shell, rights: rights.join(' '), timer }
     this.#idle.push(idle)
@@ -60,7 +67,7 @@ export class Shells {
         resolve(shell)
       }
       const timer = setTimeout(give, WAIT_MS)
-      const waiting: Waiting = { rights, give }
+      const waiting: Waiting = { rights, give, timer }
       this.#waiting.push(waiting)
     })
   }
@@ -81,9 +88,10 @@ interface Idle {
 interface Waiting {
   readonly rights: string
   readonly give: (shell?: OpenShell) => void
+  readonly timer: NodeJS.Timeout
 }
 
 const MOST = 4
-/** A session of its own takes longer on most hosts. */
-const WAIT_MS = 50
+/** A session of its own takes about as long. */
+const WAIT_MS = 100
 const IDLE_MS = 60_000
