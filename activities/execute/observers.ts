@@ -14,8 +14,8 @@ import type { CommandObserver, CommandOutcome } from '../host/ssh/hosts.ts'
 
 /**
  * Records the commands of an action. A command that may change something is recorded before it is sent and after it
- * ended, a command that only reads only afterwards. The commands of a read action are not recorded, because its output
- * is.
+ * ended, a command that only reads before the next change. The commands of a read action are not recorded, because
+ * its output is.
  */
 export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effect'>): CommandObserver {
   return async ({ kind, host, argv: whole, key, reads, prints }) => {
@@ -39,7 +39,8 @@ export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effe
         ...(error !== undefined && { error }),
       }
       const blobs = [stdout, stderr].flatMap(({ blob }) => (blob ? [blob] : []))
-      await record.outcome(entry(endOf(outcome), ended, { host, blobs }))
+      const end = entry(endOf(outcome), ended, { host, blobs })
+      await (reads === true ? record.later(end) : record.outcome(end))
     }
   }
 }

@@ -5,6 +5,7 @@ import { z } from 'zod'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Effect, Json } from '../../dsl/program/program.ts'
 import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
+import { eventually } from '../../test/support/etcd-processes.ts'
 import { type MemoryRecord, memoryRecord } from '../../test/support/memory-record.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { createEnvironment, type Environment } from '../action/environment.ts'
@@ -100,6 +101,30 @@ describe('the record contains', () => {
   test('a command that only reads, after it ran', async () => {
     await perform(({ host }) => host('a').exec({ argv: ['echo', 'x'], reads: true }))
     expect(names()).toEqual(['action.begun', 'command.done', 'action.done'])
+  })
+
+  test('commands that only read, in one write with the beginning of the next change', async () => {
+    const writes: string[][] = []
+    record.before = (events) => void writes.push(events.map(({ name }) => name))
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask', 'performance', 'Date'] })
+    await perform(async ({ host }) => {
+      await host('a').exec({ argv: ['true'], reads: true })
+      await host('a').exec({ argv: ['false'], reads: true })
+      return host('a').exec({ argv: ['true'] })
+    }).finally(() => jest.useRealTimers())
+    expect(writes).toEqual([
+      ['action.begun'],
+      ['command.done', 'command.failed', 'command.begun'],
+      ['command.done'],
+      ['action.done'],
+    ])
+  })
+
+  test('a command that only reads, also while its action does nothing more', async () => {
+    await perform(async ({ host }) => {
+      await host('a').exec({ argv: ['true'], reads: true })
+      await eventually(async () => expect(names()).toEqual(['action.begun', 'command.done']))
+    })
   })
 
   test('only the digest of data from a cluster', async () => {

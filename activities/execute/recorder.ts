@@ -25,6 +25,8 @@ export interface Recorder {
   intent(entry: Entry, effect?: 'effect'): Promise<void>
   /** Records an outcome. If that fails, keeps it for the next write. Never throws. */
   outcome(entry: Entry): Promise<void>
+  /** Records what changed nothing. It goes with the next write, or after a second, because each write waits for a disk. */
+  later(entry: Entry): Promise<void>
   /** Records the end of the attempt, with retries. Returns the error if that fails. */
   last(entries: readonly Entry[]): Promise<unknown>
   /** Notes a change that has no event. */
@@ -56,10 +58,14 @@ export function recorder({ action, request, environment, attempt }: Recorded): R
   // In a repeated attempt, the worker that died may have made changes.
   let touched = attempt.number > 1 && action.effect !== 'read'
   let stopped: RecordError | undefined
+  let timer: NodeJS.Timeout | undefined
   const inTurn = turns()
 
   const write = async (more: readonly Entry[]): Promise<void> => {
+    clearTimeout(timer)
+    timer = undefined
     const entries = [...pending, ...more]
+    if (entries.length === 0) return
     for (const { blobs } of entries) for (const blob of blobs) await record.putBlob(blob)
     await record.append(entries.map(({ event }) => event))
     pending.length = 0
@@ -112,6 +118,11 @@ export function recorder({ action, request, environment, attempt }: Recorded): R
       inTurn(async () => {
         await write([entry]).catch(() => pending.push(entry))
       }),
+    later: (entry) =>
+      inTurn(async () => {
+        pending.push(entry)
+        timer ??= setTimeout(() => void inTurn(() => write([]).catch(() => undefined)), laterMs).unref()
+      }),
     last: (entries) =>
       inTurn(async () => {
         try {
@@ -132,3 +143,4 @@ export function recorder({ action, request, environment, attempt }: Recorded): R
 }
 
 const defaultWaitMs = 10_000
+const laterMs = 1000
