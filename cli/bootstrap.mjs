@@ -17,8 +17,8 @@ try {
   console.error(error instanceof Error ? error.message : String(error))
   process.exit(1)
 }
-// These two commands compile each runbook once and exit. V8 would spend more time on optimising than it saves.
-if (['lint', 'runbooks'].includes(process.argv[2]))
+// These commands compile each runbook once. V8 would spend more time on optimising than it saves.
+if (['lint', 'run', 'runbooks'].includes(process.argv[2]))
   process.getBuiltinModule('node:v8').setFlagsFromString('--no-opt')
 const { main } = await import('../dist/command/main.js')
 const code = await main(process.argv.slice(2))

@@ -1,4 +1,5 @@
-import { readFile, stat } from 'node:fs/promises'
+import { statSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { unescape } from 'node:querystring'
 import { passwordOf } from '../activities/etcd/client/token.ts'
 import { secrets } from '../activities/redact/secrets.ts'
@@ -37,7 +38,7 @@ export async function learnInventory(inventory: Inventory): Promise<Inventory> {
   // One key often serves all hosts. It gets the first name.
   const names = new Map(files.toReversed().map(([name, file]) => [file, name]))
   await Promise.all([
-    ...[...names].map(([file, name]) => learnFile(name, file)),
+    ...[...names].map(([file, name]) => learnFile(name, file).catch(() => undefined)),
     ...Object.values(clusters).map(({ name, auth }) => auth && passwordOf(name, auth).catch(() => undefined)),
   ])
   return inventory
@@ -48,11 +49,10 @@ const readFiles = new Map<string, number>()
 
 async function learnFile(name: string, file: string | undefined): Promise<void> {
   if (file === undefined) return
-  const changedMs = (await stat(file).catch(() => undefined))?.mtimeMs
-  if (changedMs === undefined || readFiles.get(file) === changedMs) return
-  const text = await readFile(file, 'latin1').catch(() => undefined)
-  if (text === undefined) return
-  secrets.addLines(name, text)
+  // Every step asks for this time. With a promise, that takes several times as long.
+  const changedMs = statSync(file).mtimeMs
+  if (readFiles.get(file) === changedMs) return
+  secrets.addLines(name, await readFile(file, 'latin1'))
   readFiles.set(file, changedMs)
 }
 

@@ -46,9 +46,10 @@ async function whyNotFenced(
   const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
   const host = context.host(name)
   try {
-    const { inPlace } = await dataDirectories(host, layout)
+    const directories = await dataDirectories(host, layout)
+    const { inPlace } = directories
     if (inPlace && (await isMadeBy(host, inPlace.path, context.run))) return undefined
-    const running = whyNotStopped(await serviceFacts(host, layout))
+    const running = whyNotStopped(await serviceFacts(host, layout, directories))
     if (running !== '') return `On ${name} etcd is not stopped (${running}).`
     if (!inPlace || inPlace.empty) return undefined
     return `On ${name} etcd would start with the old data in ${inPlace.path}: set that directory aside.`

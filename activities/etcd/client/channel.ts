@@ -52,7 +52,16 @@ export function openChannel(target: ChannelTarget): Channel {
     if (current && current.material === material && !current.abandoned) return current
     // An abandoned connection stays open until its pending calls have ended.
     if (current && (!current.abandoned || current.pending === 0)) current.client.close()
-    current = { material, client: clientFor(target.url, material), pending: 0, answers: 0, abandoned: false }
+    // To load the TLS files takes longer than to learn that a member is still down.
+    const trust = current && current.material === material ? current.trust : trustFor(target.url, material)
+    current = {
+      material,
+      trust,
+      client: clientFor(target.url, trust),
+      pending: 0,
+      answers: 0,
+      abandoned: false,
+    }
     return current
   }
   return {
@@ -94,6 +103,7 @@ export function openChannel(target: ChannelTarget): Channel {
 interface Connection {
   readonly client: Client
   readonly material: TlsMaterial | undefined
+  readonly trust: ChannelCredentials
   /** The number of calls that wait for an answer. */
   pending: number
   /** The number of calls that ended before their timeout, with or without an error. */
@@ -107,11 +117,14 @@ interface Connection {
   abandoned: boolean
 }
 
-function clientFor(url: string, material: TlsMaterial | undefined): Client {
+function partsOf(url: string) {
   const { protocol, host: authority, hostname } = new URL(url)
-  const address = hostname.replace(/^\[(.*)\]$/, '$1')
-  const secure = protocol === 'https:'
-  return new Client(authority, secure ? secured(address, material) : credentials.createInsecure(), {
+  return { authority, address: hostname.replace(/^\[(.*)\]$/, '$1'), secure: protocol === 'https:' }
+}
+
+function clientFor(url: string, trust: ChannelCredentials): Client {
+  const { authority, address, secure } = partsOf(url)
+  return new Client(authority, trust, {
     'grpc.enable_retries': 0,
     'grpc.enable_http_proxy': 0,
     'grpc.use_local_subchannel_pool': 1,
@@ -120,12 +133,14 @@ function clientFor(url: string, material: TlsMaterial | undefined): Client {
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 5000,
     'grpc.max_receive_message_length': 16 * 1024 * 1024,
-    // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `secured` checks the address.
+    // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.
     ...(secure && isIP(address) !== 0 && { 'grpc.ssl_target_name_override': 'etcd' }),
   })
 }
 
-function secured(address: string, { ca, cert, key }: Partial<TlsMaterial> = {}): ChannelCredentials {
+function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = {}): ChannelCredentials {
+  const { address, secure } = partsOf(url)
+  if (!secure) return credentials.createInsecure()
   return credentials.createSsl(ca ?? null, key ?? null, cert ?? null, {
     checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
   })

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { get as getSecurely } from 'node:https'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { clientUrl, type ClientTls, type Cluster, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../../common/look-up.ts'
@@ -71,11 +73,21 @@ export function textAt(
   })
 }
 
+/** The files that were read last for each cluster. To load them takes longer than the request. */
+const loaded = new WeakMap<ClientTls, { readonly files: object; readonly secureContext: SecureContext }>()
+
 /** Reads the TLS files at each request, so that renewed certificates are used. */
 function tlsOptions(tls: ClientTls | undefined) {
-  return {
-    ...(tls && { ca: readFileSync(tls.ca) }),
-    ...(tls?.cert !== undefined && { cert: readFileSync(tls.cert) }),
-    ...(tls?.key !== undefined && { key: readFileSync(tls.key) }),
+  if (!tls) return {}
+  const files = {
+    ca: readFileSync(tls.ca),
+    ...(tls.cert !== undefined && { cert: readFileSync(tls.cert) }),
+    ...(tls.key !== undefined && { key: readFileSync(tls.key) }),
   }
+  const last = loaded.get(tls)
+  const secureContext =
+    last && isDeepStrictEqual(last.files, files) ? last.secureContext : createSecureContext(files)
+  loaded.set(tls, { files, secureContext })
+  // Node tells its open connections apart by the files, and not by the context (`agent.getName` of node:https).
+  return { ...files, secureContext }
 }

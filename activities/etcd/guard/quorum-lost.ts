@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { bracketed } from '../../../dsl/text/address.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
@@ -88,10 +89,12 @@ async function whyCutOff(
   { member, host, failure }: SeatFacts,
 ): Promise<string | undefined> {
   const { address, clientPort } = layoutOn(cluster, host)
-  const [own, others] = await Promise.all([
-    ifAsked(context, host, () => portsSeenFrom(context.host(host), [{ address, port: clientPort }])),
-    reachedBy(context, cluster, host),
-  ])
+  const asked = ifAsked(context, host, () =>
+    portsSeenFrom(context.host(host), [{ address, port: clientPort }]),
+  )
+  // The others are asked before a silent host times out, so that the timeouts do not add up.
+  const answered = await Promise.race([asked, sleep(500, undefined, { ref: false })])
+  const [own, others] = await Promise.all([asked, answered ? [] : reachedBy(context, cluster, host)])
   if (own === undefined)
     return others.length === 0
       ? undefined

@@ -1,5 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { dataDirectories } from '../../host/files/data-directories.ts'
+import { type DataDirectories, dataDirectories } from '../../host/files/data-directories.ts'
 import { portsSeenFrom, type PortState } from '../../host/look/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ServiceState, serviceState } from './manager.ts'
@@ -13,7 +13,12 @@ export interface ServiceFacts {
   readonly dataDir: 'open' | 'closed' | 'absent' | 'unknown'
 }
 
-export async function serviceFacts(host: RemoteHost, layout: EtcdLayout): Promise<ServiceFacts> {
+/** `directories` saves a command if the caller has just read them. */
+export async function serviceFacts(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  directories?: DataDirectories,
+): Promise<ServiceFacts> {
   const { address, clientPort, peerPort } = layout
   const [service, [client = 'unknown', peer = 'unknown'], { inPlace }] = await Promise.all([
     serviceState(host, layout),
@@ -21,7 +26,7 @@ export async function serviceFacts(host: RemoteHost, layout: EtcdLayout): Promis
       { address, port: clientPort },
       { address, port: peerPort },
     ]),
-    dataDirectories(host, layout),
+    directories ?? dataDirectories(host, layout),
   ])
   return { service, clientPort: client, peerPort: peer, dataDir: inPlace ? openness[inPlace.open] : 'absent' }
 }
