@@ -12,7 +12,13 @@ import { portState } from '../host/look/ports.ts'
  */
 export const savingFunctions = String.raw`${portState}
 IFS= read -r login && [ -n "$login" ] && { ETCDCTL_USER=$login; export ETCDCTL_USER; }
-nap() { sleep 0.2 2>/dev/null || sleep 1; }
+# Waits 0.2 s, or until etcdctl has ended.
+nap() {
+  for _ in 1 2 3 4; do
+    sleep 0.05 2>/dev/null || { sleep 1; return; }
+    kill -0 "$saving" 2>/dev/null || return
+  done
+}
 saving=
 clean() { [ -z "$saving" ] || kill -9 "$saving" 2>/dev/null; rm -f "$part" "$part.part"; }
 # Prints the size of the file about once a second. Fails if the file stops growing while the port is closed, or for 1500 naps.
@@ -36,7 +42,8 @@ watch_saving() {
 save_snapshot() {
   trap clean EXIT
   trap 'exit 1' HUP INT TERM PIPE
-  ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" snapshot save "$part" >&2 &
+  # With one thread, etcdctl is as fast and leaves more of the processor to the member.
+  GOMAXPROCS=1 ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" snapshot save "$part" >&2 &
   saving=$!
   watch_saving || return 1
   saving=

@@ -139,7 +139,8 @@ if [ -z "$file" ]; then
 fi
 printf '%s\nfile %s\n' "$told" "$file"
 count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --count-only --rev="$revision" -w fields 2>/dev/null) &&
-  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p')"
+  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p')" &
 hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
+wait
 exit 0
 `

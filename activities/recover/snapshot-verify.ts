@@ -46,13 +46,15 @@ export const snapshotVerify = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, hostName)
     const host = context.host(hostName)
-    const { etcd: etcdVersion = '' } = await hostFacts(host, layout)
-    const { code, stdout, stderr } = await host.exec({
-      reads: true,
-      argv: ['sh', '-c', script, 'verify', layout.binDir, path, sha256],
-      privileged: true,
-      timeoutMs: 30 * 60_000,
-    })
+    const [{ etcd: etcdVersion = '' }, { code, stdout, stderr }] = await Promise.all([
+      hostFacts(host, layout),
+      host.exec({
+        reads: true,
+        argv: ['sh', '-c', script, 'verify', layout.binDir, path, sha256],
+        privileged: true,
+        timeoutMs: 30 * 60_000,
+      }),
+    ])
     if (code !== 0 && code !== 85)
       throw new ActionError(`${path} on ${hostName} could not be read: ${stderr.trim()}`)
     if (code === 85) return { ...unreadable, etcdVersion, why: `${path} on ${hostName}: ${stderr.trim()}.` }
@@ -105,7 +107,8 @@ bin=$1
 fail() { echo "$1" >&2; exit 85; }
 ${snapshotFunctions}
 verify_snapshot "$2" "$3"
-LC_ALL=C grep -aF storageVersion "$2" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' | sed 's/storageVersion/data /' | sort -u | tail -n 1
+LC_ALL=C grep -aF storageVersion "$2" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' | sed 's/storageVersion/data /' | sort -u | tail -n 1 &
 LC_ALL=C grep -aF '"peerURLs":' "$2" | LC_ALL=C grep -aoE '"peerURLs":\[("[^"]{0,300}",?){1,9}\](,"isLearner":true)?,"name":"[^"]{1,200}"' | sed 's/.*"name":"\(.*\)"$/member \1/' | sort -u | head -n 50
+wait
 exit 0
 `

@@ -87,11 +87,12 @@ const clockScript = `date +%s.%N`
 const factsScript = String.raw`${diskFunctions}
 version() { "$1" $2 2>/dev/null </dev/null | sed -n 's/.*[Vv]ersion: *v\{0,1\}\([0-9][0-9.]*[^ ]*\).*/\1/p' | head -n 1; }
 echo "system=$(uname -s) $(uname -m)"
-echo "etcd=$(version "$2/etcd" --version)"
-echo "etcdctl=$(ETCDCTL_API=3 version "$2/etcdctl" version)"
-echo "etcdutl=$(version "$2/etcdutl" version)"
+echo "etcd=$(version "$2/etcd" --version)" &
+echo "etcdctl=$(ETCDCTL_API=3 version "$2/etcdctl" version)" &
+echo "etcdutl=$(version "$2/etcdutl" version)" &
 parent=$(dirname "$1")
 if [ ! -d "$parent" ]; then echo parent=absent; elif [ -w "$parent" ]; then echo parent=writable; else echo parent=readOnly; fi
 echo "freeKiB=$(disk_of "$parent" | cut -d ' ' -f 2)"
 if [ -w "$(existing "$3")" ]; then echo workDir=writable; else echo workDir=readOnly; fi
+wait
 `
