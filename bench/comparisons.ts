@@ -151,12 +151,15 @@ export const procedures = {
         ssh: () => measured((times) => world.bash('look.sh', String(times))),
         Quorate: () => measured((times) => world.quorate(`look-${times}`, {})),
         'Temporal alone': () => measured(async (times) => (await world.bare.start(times)).result()),
+        'Temporal and the command alone': () =>
+          measured((times) => world.alike(times, 'look.sh', String(times))),
         ...(ansible && { Ansible: () => measured((times) => ansible(playbook(times))) }),
       },
       comparisons: [
         { figure: 'one step', peer: 'ssh', goal: '1.0' },
         { figure: 'one step', peer: 'Ansible', goal: '0.1' },
         { figure: 'one step', peer: 'Temporal alone' },
+        { figure: 'one step', peer: 'Temporal and the command alone' },
       ],
     }
   },

@@ -57,6 +57,8 @@ export function createData(lab: HostsLab, say: (line: string) => void): BenchDat
     async loseQuorum() {
       await reset('3.6')
       await onAll(['h2', 'h3'], `systemctl stop etcd\nrm -r ${DATA}`)
+      // Or the first tool to run would wait for the disk, and the others not.
+      await runOn(lab, 'h1', `cat ${snapshot} >/dev/null`)
       while ((await statusOf(lab, 'h1')).leader !== '0') await sleep(50)
     },
   }

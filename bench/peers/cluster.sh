@@ -19,6 +19,18 @@ proofs() { [ -n "${PROOFS:-}" ]; }
 # on HOST SCRIPT: runs a script on a host as root.
 on() { ssh -F "$SSH_CONFIG" "$1" "sudo sh -c $(printf %q "$2")"; }
 
+# Prints a script that stops etcd. With proofs it also ends etcd's last wait as Quorate does, so that this does not hide
+# what the proofs cost.
+stop_etcd() {
+  ! proofs || echo '
+    if pid=$(pidof etcd); then
+      systemctl stop --no-block etcd
+      flock '$data'/member/snap/db true
+      kill -HUP $pid 2>/dev/null || true
+    fi'
+  echo 'systemctl stop etcd'
+}
+
 # for_members FUNCTION ARGUMENTS: calls a function for the hosts of all members at once, with the host as its first argument.
 for_members() {
   local host job jobs=''

@@ -21,7 +21,7 @@ until_healthy
 hand_over "$from"
 # The times of files do not tell whether etcd has written to them, because it maps the database into its memory.
 on "$from" "set -e
-  systemctl stop etcd
+  $(stop_etcd)
   systemctl mask --quiet --runtime etcd
   rsync -aI --inplace --no-whole-file --delete --rsync-path='sudo rsync' $data/ $to:$data/
   mv $data $data.moved"

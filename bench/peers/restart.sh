@@ -7,7 +7,7 @@ order=$(leader_last)
 for host in $order; do
   until_healthy
   hand_over "$host"
-  on "$host" 'systemctl restart etcd'
+  if proofs; then on "$host" "$(stop_etcd) && systemctl start etcd"; else on "$host" 'systemctl restart etcd'; fi
 done
 until_healthy
 same_data

@@ -15,33 +15,46 @@ send_checked() {
   on "$1" "$(check_snapshot "$snapshot")"
 }
 
-on "$from" "/opt/etcd/current/etcdutl snapshot status $snapshot" >/dev/null
-if proofs; then
-  # Every host has a sound copy before a member is stopped, and the quorum is checked again meanwhile.
-  quorum_lost
-  for_members send_checked &
-  quorum_lost
-  wait $!
-fi
-
-# No old member may run once the new cluster starts.
-for_members on "set -e
-  systemctl stop etcd
-  [ ! -e $data ] || mv $data $data.$token"
-
-# restore HOST: gives a host the snapshot, and starts its member.
-restore() {
-  proofs || send "$1"
-  on "$1" "set -e
-    /opt/etcd/current/etcdutl snapshot restore $snapshot --data-dir $data \
+# unpack HOST DIRECTORY: prints a script that restores the snapshot for the member of a host.
+unpack() {
+  echo "set -e
+    /opt/etcd/current/etcdutl snapshot restore $snapshot --data-dir $2 \
       --name etcd-${1#h} --initial-advertise-peer-urls $(peer_url "$1") \
       --initial-cluster $cluster --initial-cluster-token $token \
       --bump-revision 1000000000 --mark-compacted 2>/dev/null
-    chown -R etcd:etcd $data
-    sed -i 's/\(CLUSTER_TOKEN\)=.*/\1=$token/; s/\(CLUSTER_STATE\)=.*/\1=existing/' /etc/etcd/etcd.env
-    systemctl start etcd"
+    chown -R etcd:etcd $2"
 }
-for_members restore
+
+# No old member may run once the new cluster starts.
+stop="set -e
+  $(stop_etcd)
+  [ ! -e $data ] || mv $data $data.$token"
+start="sed -i 's/\(CLUSTER_TOKEN\)=.*/\1=$token/; s/\(CLUSTER_STATE\)=.*/\1=existing/' /etc/etcd/etcd.env &&
+  systemctl start etcd"
+
+restore() {
+  send "$1"
+  on "$1" "$(unpack "$1" $data); $start"
+}
+
+stage() { on "$1" "$(unpack "$1" $data.new); sync -f $data.new"; }
+
+on "$from" "/opt/etcd/current/etcdutl snapshot status $snapshot" >/dev/null
+if proofs; then
+  quorum_lost
+  for_members send_checked
+  # Here a person accepts the loss of data. That may take long, so the quorum is checked again just before the stop.
+  for_members stage &
+  staging=$!
+  quorum_lost
+  # A host that reboots must not start etcd before it has the new data.
+  for_members on "$stop; systemctl disable --quiet etcd"
+  wait $staging
+  for_members on "mv $data.new $data && systemctl enable --quiet etcd && $start"
+else
+  for_members on "$stop"
+  for_members restore
+fi
 
 until_healthy
 same_data

@@ -16,7 +16,7 @@ order=$(leader_last)
 for host in $order; do
   until_healthy
   hand_over "$host"
-  on "$host" "systemctl stop etcd && ln -sfn $version /opt/etcd/current && systemctl start etcd"
+  on "$host" "$(stop_etcd) && ln -sfn $version /opt/etcd/current && systemctl start etcd"
   if proofs; then
     until_healthy
     same_data
