@@ -122,8 +122,8 @@ rm -f "$fence" || exit 1
 rmdir "$dir" 2>/dev/null
 [ "$load" != masked ] || systemctl unmask "$unit" || exit 1
 [ "$file" = enabled ] || systemctl enable "$unit" || exit 1
-! reads_fence || systemctl daemon-reload || exit 1
-! fenced || fail "$unit is still masked"
+! reads_fence || { systemctl daemon-reload && look; } || exit 1
+[ "$load" != masked ] || fail "$unit is still masked"
 `
 
 const disableScript = String.raw`
@@ -138,6 +138,8 @@ AssertPathExists=/etcd-is-fenced-here/see/90-quorate-fence.conf
 FENCE
 mv "$fence.new" "$fence" || exit 1
 systemctl disable "$unit" 2>/dev/null
-reads_fence || [ "$load" = masked ] || systemctl daemon-reload || exit 1
-reads_fence || [ "$load" = masked ] || fail "systemd does not read $fence"
+holds() { reads_fence || [ "$load" = masked ]; }
+! holds || exit 0
+systemctl daemon-reload || exit 1
+holds || fail "systemd does not read $fence"
 `

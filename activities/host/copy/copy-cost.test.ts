@@ -58,6 +58,15 @@ test('a copy starts fewer than one program for each block at both ends together,
   expect(more / 16).toBeLessThan(hasPython ? 1 : 4.5)
 })
 
+test('the final copy starts ssh once to send a change, and once to hang up', async () => {
+  const file = join(lab.home('a'), 'changed', 'file')
+  mkdirSync(join(lab.home('a'), 'changed'))
+  writeFileSync(file, 'before')
+  await startedByCopy('changed', { verify: false })
+  writeFileSync(file, 'after')
+  expect((await startedByCopy('changed')).filter((line) => line.startsWith('ssh '))).toHaveLength(2)
+})
+
 test('the final copy reads the newest segment of a log, and a sealed one only if it has changed', async () => {
   const names = [0, 1, 2].map((number) => `000000000000000${number}-0000000000000000.wal`)
   const [, changed = '', newest = ''] = names

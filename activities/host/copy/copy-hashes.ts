@@ -26,14 +26,23 @@ export function hashFor(ends: readonly string[]): HashName {
 /** Added to the directory of the hashes, it names the one for files that were sealed when they were hashed. */
 export const sealedSuffix = '.sealed'
 
-/** Prints the number and the hash of some blocks. Arguments: HASH FILE FIRST BLOCKS STRIDE. */
+/**
+ * Prints the number and the hash of some blocks. Blocks of zeros, which fill the end of a log, are hashed only once.
+ * Arguments: HASH FILE FIRST BLOCKS STRIDE.
+ */
 const python = String.raw`
 import hashlib, sys
 new = {"sha256": hashlib.sha256, "blake2b512": hashlib.blake2b}[sys.argv[1]]
-file, out, data = open(sys.argv[2], "rb"), open(1, "wb", 0), memoryview(bytearray(${blockBytes}))
+file, out, data = open(sys.argv[2], "rb"), open(1, "wb", 0), bytearray(${blockBytes})
+zeros, of_zeros = bytes(len(data)), None
 for block in range(*map(int, sys.argv[3:])):
   file.seek(block * len(data))
-  out.write(("%d %s\n" % (block, new(data[:file.readinto(data)]).hexdigest())).encode())
+  size = file.readinto(data)
+  if size == len(data) and data == zeros:
+    found = of_zeros = of_zeros or new(data)
+  else:
+    found = new(memoryview(data)[:size])
+  out.write(("%d %s\n" % (block, found.hexdigest())).encode())
 `
 
 /**
@@ -50,17 +59,23 @@ set -f
 ${pythonFunction}
 name=$2 kept=$3
 cd "$1" && mkdir -p "$kept" || exit 1
-if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
-  sum() { b2sum; }
-elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
-  sum() { openssl dgst "-$name" -r; }
-elif command -v sha256sum >/dev/null 2>&1; then
-  sum() { sha256sum; }
-else
-  sum() { shasum -a 256; }
-fi
+choose_sum() {
+  if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
+    sum() { b2sum; }
+  elif [ "$name" = sha256 ] && [ "$blocks" -eq 1 ] && command -v sha256sum >/dev/null 2>&1; then
+    # openssl hashes faster, but takes longer to start.
+    sum() { sha256sum; }
+  elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
+    sum() { openssl dgst "-$name" -r; }
+  elif command -v sha256sum >/dev/null 2>&1; then
+    sum() { sha256sum; }
+  else
+    sum() { shasum -a 256; }
+  fi
+}
 some() {
   [ "$blocks" -gt 1 ] && in_python '${python}' "$name" "./$path" "$1" "$blocks" "$processes" && return
+  choose_sum
   block=$1
   while [ "$block" -lt "$blocks" ]; do
     found=$(dd if="./$path" bs=65536 skip=$((block * ${blockBytes / 65536})) count=${blockBytes / 65536} 2>/dev/null | sum)

@@ -156,7 +156,8 @@ rm -rf "$@"`
 
 /**
  * Sends ranges over one SSH connection. After each range it prints the number of bytes sent so far. After a success the
- * connection stays open for two minutes, so that the last pass need not log in while the member is down.
+ * connection stays open for two minutes, so that the last pass need not log in while the member is down. If it has
+ * died, ssh opens another (`ControlMaster` in ssh_config(5)).
  * Arguments: DIR ROOT ADDRESS PORT USER TOKEN; stdin: sections `= key`, `= known_hosts` and `= ranges`.
  * Exit codes: 75 the source has no ssh or cannot reach the destination; 76 the destination did not accept a range.
  */
@@ -184,8 +185,7 @@ link() {
     -o Ciphers=aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com,aes256-ctr,aes128-ctr \\
     "$address" "as $token $1"
 }
-ready() { [ "$(link hello </dev/null)" = "ready $token" ]; }
-{ [ -S "$id.link" ] && ready; } || { hang_up; ready; } ||
+[ -S "$id.link" ] || [ "$(link hello </dev/null)" = "ready $token" ] ||
   { echo "cannot log in to $user@$address:$port from here" >&2; exit 75; }
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
