@@ -5,6 +5,7 @@ import { literalTemplate } from '../dsl/compile/compile-template.ts'
 import type { Code } from '../dsl/yaml/codes.ts'
 import { listed, suggest } from '../dsl/text/near.ts'
 import type { Problem } from '../dsl/yaml/problem.ts'
+import { everyStep } from '../dsl/program/every-step.ts'
 import type { Program, Step } from '../dsl/program/program.ts'
 import { problemAt, type Range, sortProblems } from '../dsl/yaml/source.ts'
 import { childOf, entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../dsl/yaml/yaml-node.ts'
@@ -12,7 +13,7 @@ import { failureWord } from './answers.ts'
 import { partial } from './partial-schema.ts'
 import { patternProblem } from './text-pattern.ts'
 import type { TestFile } from './read-tests.ts'
-import { matchesStep, stepsOf, withoutIterations } from './step-names.ts'
+import { matchesStep, withoutIterations } from './step-names.ts'
 import { decisionKinds, failureWords, waitSchema } from './test-schema.ts'
 
 interface Check {
@@ -25,7 +26,7 @@ interface Check {
 
 /** Checks a test file against its runbook and the actions. Returns the problems in the order of the file. */
 export function checkTests(file: TestFile, program: Program, catalogue: Catalogue): readonly Problem[] {
-  const check: Check = { file, program, catalogue, steps: stepsOf(program), problems: [] }
+  const check: Check = { file, program, catalogue, steps: everyStep(program.steps), problems: [] }
   for (const node of [file.root, ...file.tests.map((test) => test.node)]) {
     for (const entry of entriesOf(childOf(node, 'inputs'))) checkInput(check, entry)
     for (const entry of entriesOf(childOf(node, 'given'))) checkGiven(check, entry)
@@ -123,7 +124,8 @@ const actionOf = (step: Step): string | undefined =>
 
 /** The steps with this name. Reports a problem if there are none. */
 function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
-  const steps = check.steps.filter(({ key }) => matchesStep(withoutIterations(name), key))
+  const wanted = withoutIterations(name)
+  const steps = check.steps.filter(({ key }) => key.endsWith(wanted) && matchesStep(wanted, key))
   if (steps.length > 0) return steps
   // A step without an id has a generated one.
   const ids = [...new Set(check.steps.map(({ key }) => key.slice(key.lastIndexOf('/') + 1)))]

@@ -1,5 +1,3 @@
-import type { Program, Step } from '../dsl/program/program.ts'
-
 /**
  * True if a name in a test matches a step, given by its path in a run or its key in the program. A name is the step's
  * id (`stop`), if needed with the enclosing steps (`members/stop`) and the iteration (`members[etcd-1]/stop`).
@@ -17,19 +15,6 @@ export function precision(name: string): number {
 
 /** The name without iterations, to compare it with keys in a program. */
 export const withoutIterations = (name: string): string => segments(name).map(bare).join('/')
-
-/** All steps of a program, including those of undos and called runbooks. */
-export const stepsOf = ({ steps }: Program): readonly Step[] => stepsIn(steps)
-
-/** Finds steps at any depth by their shape, so that new kinds of steps with inner steps need no change here. */
-function stepsIn(value: unknown): readonly Step[] {
-  if (Array.isArray(value)) return value.flatMap(stepsIn)
-  if (typeof value !== 'object' || value === null) return []
-  const inner = Object.values(value).flatMap(stepsIn)
-  return isStep(value) ? [value, ...inner] : inner
-}
-
-const isStep = (value: object): value is Step => 'kind' in value && 'key' in value && 'onFailure' in value
 
 const segments = (path: string): readonly string[] => path.split('/')
 

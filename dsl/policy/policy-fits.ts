@@ -1,10 +1,8 @@
-import { isRecord } from '../text/json.ts'
 import { listed } from '../text/near.ts'
 import { personOf } from './person.ts'
 import type { Policy } from './policy.ts'
-import type { ApproveStep, ManualStep, Program } from '../program/program.ts'
-
-type QuestionStep = ApproveStep | ManualStep
+import { everyStep } from '../program/every-step.ts'
+import type { Program } from '../program/program.ts'
 
 /** Explains, one sentence for each step, which questions of a program nobody could answer. */
 export function unanswerable(
@@ -12,7 +10,8 @@ export function unanswerable(
   policy: Policy | undefined,
   requester: string,
 ): readonly string[] {
-  return questionsIn(program.steps).flatMap((step) => {
+  return everyStep(program.steps).flatMap((step) => {
+    if (step.kind !== 'approve' && step.kind !== 'manual') return []
     const { key, by } = step
     if (by === undefined) return []
     const unknown = by.filter((role) => !Object.hasOwn(policy?.roles ?? {}, role))
@@ -40,17 +39,3 @@ function unknownRole(key: string, roles: readonly string[], policy: Policy | und
   const known = listed(Object.keys(policy.roles)) || 'no roles'
   return `${needed}, but the worker's policy has only ${known}: add it there under \`roles\`.`
 }
-
-/** All steps that ask a person, including those in `undo`, `rescue`, `always` and called runbooks. */
-function questionsIn(part: unknown): readonly QuestionStep[] {
-  if (Array.isArray(part)) return part.flatMap(questionsIn)
-  if (!isRecord(part)) return []
-  const inside = Object.values(part).flatMap(questionsIn)
-  return isQuestion(part) ? [part, ...inside] : inside
-}
-
-const isQuestion = (part: object): part is QuestionStep =>
-  'onFailure' in part &&
-  'key' in part &&
-  'kind' in part &&
-  (part.kind === 'approve' || part.kind === 'manual')
