@@ -1,11 +1,12 @@
 import type { JsonSchema } from '../dsl/program/action-spec.ts'
+import { cached } from '../dsl/text/cached.ts'
 import { recordOf } from '../dsl/yaml/check-shape.ts'
 
 /** The schema without required properties at any depth, because a test gives only the fields that matter to it. */
-export function partial(schema: JsonSchema): JsonSchema {
+export const partial: (schema: JsonSchema) => JsonSchema = cached((schema) => {
   const kept = Object.entries(schema).filter(([keyword]) => keyword !== 'required' && keyword !== '$schema')
   return Object.fromEntries(kept.map(([keyword, value]) => [keyword, partOf(keyword, value)]))
-}
+})
 
 function partOf(keyword: string, value: unknown): unknown {
   if (keyword === 'properties' || keyword === '$defs') {

@@ -64,7 +64,7 @@ export function compileSource(
   source: string,
   range: Range,
 ): TypedExpression | undefined {
-  const checked = checkOnce({ compiler, scope }, node, source, range)
+  const checked = checkRead(source, variablesOf(scope)) ?? checkOnce({ compiler, scope }, node, source, range)
   if (!checked.ok) {
     const { start, end } = checked.range
     const inside = { start: range.start + start, end: range.start + end }
@@ -95,9 +95,7 @@ function checkOnce(
   const { checked } = compiler.shared
   const known = checked.get(node)?.get(start)
   if (known !== undefined) return known
-  const result =
-    checkRead(source, variablesOf(scope)) ??
-    checkExpression(source, compiler.environmentOf(scope), explainFor(compiler, scope))
+  const result = checkExpression(source, compiler.environmentOf(scope), explainFor(compiler, scope))
   if (result.ok && compiler.problems.length === 0)
     checked.set(node, (checked.get(node) ?? new Map<number, CheckedExpression>()).set(start, result))
   return result

@@ -28,7 +28,12 @@ export function splitTemplate(text: string): SplitTemplate {
       plain = ''
       parts.push(part)
       at = end + 2
-    } else plain += text[at++]
+    } else {
+      const next = text.indexOf('$', at + 1)
+      const end = next < 0 ? text.length : next
+      plain += text.slice(at, end)
+      at = end
+    }
   }
   if (plain !== '' || parts.length === 0) parts.push({ kind: 'text', text: plain })
   return { ok: true, parts }

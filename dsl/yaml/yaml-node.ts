@@ -68,9 +68,10 @@ export function stringIn(node: YamlNode | undefined, key: string): string | unde
   return child?.kind === 'scalar' && typeof child.value === 'string' ? child.value : undefined
 }
 
+export const toJson = (node: YamlNode): Json => (node.kind === 'scalar' ? node.value : collectionToJson(node))
+
 /** Converts a node once, although each group converts the steps inside it again. */
-export const toJson: (node: YamlNode) => Json = cached((node) => {
-  if (node.kind === 'scalar') return node.value
+const collectionToJson = cached((node: ListNode | MapNode): Json => {
   if (node.kind === 'list') return node.items.map(toJson)
   return Object.fromEntries(node.entries.map(({ key, value }) => [key, toJson(value)]))
 })
