@@ -30,6 +30,8 @@ interface Row {
   readonly quorateValue: number
   /** Below 1 if Quorate is faster. */
   readonly ratio: number
+  /** The ratio of each round, in ascending order. */
+  readonly ratios: readonly number[]
   readonly goal?: string
 }
 
@@ -91,15 +93,14 @@ async function measure(chosen: readonly Procedure[]): Promise<readonly Result[]>
 
 /** Returns the medians of all rounds. Comparisons with a peer that was left out are missing. */
 function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): readonly Row[] {
-  const medianOf = (method: string, figure: Figure): number =>
-    median(
-      results
-        .filter((result) => result.procedure === title && result.method === method)
-        .map(({ figures }) => figures[figure] ?? NaN),
-    )
+  const valuesOf = (method: string, figure: Figure): readonly number[] =>
+    results
+      .filter((result) => result.procedure === title && result.method === method)
+      .map(({ figures }) => figures[figure] ?? NaN)
   return comparisons
     .map(({ figure, peer, quorate = 'Quorate', goal }) => {
-      const [peerValue, quorateValue] = [medianOf(peer, figure), medianOf(quorate, figure)]
+      const [ofPeer, ofQuorate] = [valuesOf(peer, figure), valuesOf(quorate, figure)]
+      const [peerValue, quorateValue] = [median(ofPeer), median(ofQuorate)]
       const ratio = quorateValue / peerValue
       return {
         procedure: title,
@@ -109,6 +110,7 @@ function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): 
         quorate,
         quorateValue,
         ratio,
+        ratios: ofQuorate.map((value, round) => value / (ofPeer[round] ?? NaN)).toSorted((a, b) => a - b),
         ...(goal && { goal }),
       }
     })
@@ -120,9 +122,9 @@ function printTable(rows: readonly Row[]): void {
     `${cpus()[0]?.model ?? 'unknown'}, ${cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds\n`,
   )
   console.log(
-    '| procedure | figure | instead | Quorate | ratio | goal |\n| --- | --- | --- | --- | --- | --- |',
+    '| procedure | figure | instead | Quorate | ratio | in single rounds | goal |\n| --- | --- | --- | --- | --- | --- | --- |',
   )
-  for (const { procedure, figure, peer, peerValue, quorate, quorateValue, ratio, goal } of rows) {
+  for (const { procedure, figure, peer, peerValue, quorate, quorateValue, ratio, ratios, goal } of rows) {
     const cells = [
       ...[
         procedure,
@@ -130,7 +132,7 @@ function printTable(rows: readonly Row[]): void {
         `${peer}: ${withUnit(figure, peerValue)}`,
         `${quorate}: ${withUnit(figure, quorateValue)}`,
       ],
-      ...[ratio.toFixed(2), goal ?? ''],
+      ...[ratio.toFixed(2), `${ratios[0]?.toFixed(2)} – ${ratios.at(-1)?.toFixed(2)}`, goal ?? ''],
     ]
     console.log(`| ${cells.join(' | ')} |`)
   }

@@ -1,4 +1,4 @@
-import { get } from 'node:http'
+import { Agent, get } from 'node:http'
 import { createGapMeter } from './writer.ts'
 
 export interface DowntimeFigures {
@@ -21,12 +21,14 @@ export interface DowntimeMeter {
  */
 export function measureDowntime(endpoints: readonly string[]): DowntimeMeter {
   const gaps = createGapMeter(Date.now())
+  // A new connection for each request would take processor time from what is measured.
+  const agent = new Agent({ keepAlive: true })
   const pending = new Set<string>()
   let answering: string | undefined
   const ask = async (endpoint: string): Promise<void> => {
     if (pending.has(endpoint)) return
     pending.add(endpoint)
-    const healthy = await isHealthy(endpoint)
+    const healthy = await isHealthy(endpoint, agent)
     pending.delete(endpoint)
     if (!healthy || stopped !== undefined) return
     answering = endpoint
@@ -42,14 +44,15 @@ export function measureDowntime(endpoints: readonly string[]): DowntimeMeter {
     figures: () => stopped ?? figures(),
     stop() {
       clearInterval(timer)
+      agent.destroy()
       return (stopped ??= figures())
     },
   }
 }
 
-function isHealthy(endpoint: string): Promise<boolean> {
+function isHealthy(endpoint: string, agent: Agent): Promise<boolean> {
   return new Promise((resolve) => {
-    const request = get(`http://${endpoint}/health`, { timeout: 1000, agent: false }, (response) => {
+    const request = get(`http://${endpoint}/health`, { timeout: 1000, agent }, (response) => {
       response.resume()
       response.once('error', () => resolve(false))
       response.once('end', () => resolve(response.statusCode === 200))
