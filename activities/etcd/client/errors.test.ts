@@ -59,6 +59,14 @@ test.each([
   expect(explainEtcd(words)).toMatch(meaning)
 })
 
+// Which of the two lines such a member logs depends on the first message that it gets (activities/recover/traps.test.ts).
+test.each([
+  'panic: tocommit(9) is out of range [lastIndex(8)].',
+  'cannot process message to mismatch member',
+])('the first advice for a member with the data of another one is to stop it: %s', (line) =>
+  expect(explainEtcd(line)).toMatch(/with the data of another member\. Stop it/),
+)
+
 test.each([
   [
     'No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:1. Resolution note: ',

@@ -206,7 +206,7 @@ const sentences = {
   permanentlyRemoved:
     'The data belongs to a removed member. Set the directory aside and add the member again.',
   staleData:
-    'The member was started with data that is older than what it had acknowledged, or with the data of another member. Do not restart it. Stop it, keep it fenced, and replace it.',
+    'The member was started with data that is older than what it had acknowledged, or with the data of another member. Stop it, keep it fenced, and replace it. Do not restart it.',
   mixedData:
     'The log names a member that the data does not know, so log and data come from different backups. Set aside the data directory and, if there is one, the wal-dir. Then restore or join again.',
   foreignData:
