@@ -3,6 +3,7 @@ import { messageOf } from '../record/failure.ts'
 import type { Store } from '../record/store.ts'
 import { collectRun, type Redactor } from './collect-run.ts'
 import { keyOf } from './fetch-run.ts'
+import { createListWindow } from './list-window.ts'
 
 export interface CollectorOptions {
   readonly client: Client
@@ -36,12 +37,13 @@ export function createCollector(options: CollectorOptions): Collector {
   const { client, taskQueue, seal } = options
   /** Closed executions that are on record, by their run ID. */
   const collected = new Map<string, { readonly run: string; readonly closedMs: number }>()
-  let sinceMs = 0
+  const window = createListWindow()
   return {
     async pass(signal) {
+      const { sinceMs, end } = window.begin()
       const runs: string[] = []
       const failed: { workflow: string; why: string }[] = []
-      let newestMs = sinceMs
+      let newestMs = 0
       let oldestFailedMs = Infinity
       for await (const info of client.workflow.list({ query: endedSince(taskQueue, sinceMs) })) {
         signal?.throwIfAborted()
@@ -62,15 +64,12 @@ export function createCollector(options: CollectorOptions): Collector {
           oldestFailedMs = Math.min(oldestFailedMs, closedMs)
         }
       }
-      sinceMs = Math.max(0, Math.min(newestMs, oldestFailedMs) - overlapMs)
-      for (const [runId, { closedMs }] of collected) if (closedMs < sinceMs) collected.delete(runId)
+      const earliestMs = end({ newestMs, oldestFailedMs })
+      for (const [runId, { closedMs }] of collected) if (closedMs < earliestMs) collected.delete(runId)
       return { runs, failed }
     },
   }
 }
-
-/** Temporal lists closed runs late and out of order. */
-const overlapMs = 5 * 60_000
 
 const endedSince = (taskQueue: string, sinceMs: number): string =>
   `${endedRuns(taskQueue)}${sinceMs === 0 ? '' : ` AND CloseTime >= "${new Date(sinceMs).toISOString()}"`}`
