@@ -3,7 +3,7 @@ import { portState } from '../host/look/ports.ts'
 /**
  * Shell function (POSIX sh) that saves a snapshot of a running member on any host with etcdctl. It reads the login from
  * stdin. The caller sets `bin`, the directory of etcd's programs; `url`, `address` and `port` of the member; and `part`,
- * the file to write. It also defines `fail TEXT`, which must end the script.
+ * the file to write.
  *
  *   save_snapshot FLAGS    writes the file, prints `saved BYTES` about once a second, or fails
  *
@@ -12,40 +12,36 @@ import { portState } from '../host/look/ports.ts'
  */
 export const savingFunctions = String.raw`${portState}
 IFS= read -r login && [ -n "$login" ] && { ETCDCTL_USER=$login; export ETCDCTL_USER; }
-# Waits 0.2 s, or until etcdctl has ended.
-nap() {
-  for _ in 1 2 3 4; do
-    sleep 0.05 2>/dev/null || { sleep 1; return; }
-    kill -0 "$saving" 2>/dev/null || return
-  done
-}
-saving=
-clean() { [ -z "$saving" ] || kill -9 "$saving" 2>/dev/null; rm -f "$part" "$part.part"; }
-# Prints the size of the file about once a second. Fails if the file stops growing while the port is closed, or for 1500 naps.
+saving= watching=
+clean() { [ -z "$saving" ] || kill -9 "$saving" $watching 2>/dev/null; rm -f "$part" "$part.part"; }
+give_up() { echo "$1" >&2; kill -9 "$saving"; exit; }
+# Prints the size of the file once a second. Ends etcdctl if the file stops growing while the port is closed, or for five minutes.
 watch_saving() {
-  before= still=0 deaf=0 grown=0
-  while kill -0 "$saving" 2>/dev/null; do
-    nap
-    now=$(wc -c <"$part.part" 2>/dev/null)
+  before= still=0 deaf=0
+  while sleep 1 >/dev/null 2>&1 && kill -0 "$saving" 2>/dev/null; do
+    now=$(wc -c 2>/dev/null <"$part.part")
     if [ "$now" != "$before" ]; then
-      before=$now still=0 deaf=0 grown=$((grown + 1))
-      [ $((grown % 5)) -ne 1 ] || echo "saved $((now))"
+      before=$now still=0 deaf=0
+      [ -z "$now" ] || echo "saved $((now))"
       continue
     fi
     still=$((still + 1))
-    [ $((still % 5)) -ne 0 ] || [ "$(port_state "$address" "$port")" != closed ] || deaf=$((deaf + 1))
-    [ "$deaf" -lt 5 ] || fail "etcd died during the snapshot: nothing answers at $url any more"
-    [ "$still" -lt 1500 ] || fail "etcd hung during the snapshot: $url stopped sending data"
+    [ "$(port_state "$address" "$port")" != closed ] || deaf=$((deaf + 1))
+    [ "$deaf" -lt 5 ] || give_up "etcd died during the snapshot: nothing answers at $url any more"
+    [ "$still" -lt 300 ] || give_up "etcd hung during the snapshot: $url stopped sending data"
   done
-  wait "$saving"
 }
 save_snapshot() {
   trap clean EXIT
   trap 'exit 1' HUP INT TERM PIPE
-  # With one thread, etcdctl is as fast and leaves more of the processor to the member.
-  GOMAXPROCS=1 ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" snapshot save "$part" >&2 &
+  # With one thread and fewer garbage collections, etcdctl needs half the processor time and 15 MB more memory.
+  GOMAXPROCS=1 GOGC=400 ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" snapshot save "$part" >&2 &
   saving=$!
-  watch_saving || return 1
-  saving=
+  watch_saving &
+  watching=$!
+  wait "$saving" 2>/dev/null
+  saved=$? saving=
+  { kill -9 "$watching"; wait "$watching"; } 2>/dev/null
+  return "$saved"
 }
 `

@@ -130,7 +130,7 @@ proven_backup() {
     PATH=/opt/etcd/current:\$PATH
     cd /etc/etcd/pki
     export ETCDCTL_ENDPOINTS=$(client_url "$1") ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=server.crt ETCDCTL_KEY=server.key
-    etcdctl snapshot save $2 >/dev/null 2>&1
+    GOMAXPROCS=1 GOGC=400 etcdctl snapshot save $2 >/dev/null 2>&1
     $(check_snapshot "$2") &
     revision=\$(etcdutl snapshot status $2 | cut -d , -f 2)
     etcdctl endpoint hashkv --rev \$revision >$2.txt
