@@ -11,6 +11,7 @@ import { packageRoot } from '../lab/layout.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import { startTemporal } from '../lab/temporal.ts'
+import { attributeNames } from '../worker/search-attributes.ts'
 import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
 import { processorMs } from './usage.ts'
 
@@ -72,6 +73,7 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
       binary,
       logFile: join(directory, 'temporal.log'),
       databaseFile: join(directory, 'temporal.db'),
+      searchAttributes: attributeNames,
     })
     closers.push(() => temporal.stop())
     const own = join(directory, 'runbooks')

@@ -4,6 +4,7 @@ import { createBinaryFinder, type EtcdMinor } from '../lab/programs/binaries.ts'
 import { allOrFirstError } from '../lab/lab-host.ts'
 import { createProcessLab, type Lab } from '../lab/process.ts'
 import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
+import { attributeNames } from '../worker/search-attributes.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 import { messageOf } from '../dsl/text/text.ts'
 
@@ -72,6 +73,7 @@ export async function startStack({
       binary: temporalBinary.path,
       logFile: join(database, 'temporal.log'),
       databaseFile: join(database, 'temporal.db'),
+      searchAttributes: attributeNames,
     }).then((server) => (started.temporal = server))
     // Waits for both even after an error or Ctrl-C, so that `stop` finds everything that was started.
     await allOrFirstError([temporal, startedOrAborted(lab.start(), lab, signal)])

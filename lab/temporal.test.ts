@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -52,6 +52,24 @@ test('runs survive a crash and a restart on the same address', async () => {
   await server.stop()
   expect(server.pid()).toBeUndefined()
   expect(await isListening(portIn(address))).toBe(false)
+}, 120_000)
+
+test('search attributes can be used as soon as the server answers, also after a restart', async () => {
+  const { path: binary } = await createBinaryFinder().temporal()
+  const server = await startTemporal({
+    binary,
+    logFile: join(directory, 'temporal.log'),
+    databaseFile: join(directory, 'temporal.db'),
+    searchAttributes: ['Colour'],
+  })
+  const count = ['workflow', 'count', `--address=${server.address}`, '--query=Colour = "red"']
+  try {
+    expect(execFileSync(binary, count, { encoding: 'utf8' })).toContain('Total: 0')
+    await server.restart()
+    expect(execFileSync(binary, count, { encoding: 'utf8' })).toContain('Total: 0')
+  } finally {
+    await server.stop()
+  }
 }, 120_000)
 
 test('reports a server that ends at once, with the end of its log', async () => {

@@ -11,6 +11,8 @@ export interface TemporalOptions {
   readonly logFile: string
   /** Stores the runs, so that they survive a restart. Its directory is created. */
   readonly databaseFile?: string
+  /** Search attributes of the type Keyword. With these, the server uses its cache and notices further ones later. */
+  readonly searchAttributes?: readonly string[]
   /** How long the server may take to answer. The default is 60 s. */
   readonly startTimeoutMs?: number
 }
@@ -36,7 +38,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
   // Without given ports the server takes two ephemeral ones, which another program may use by then.
   const lease = await allocatePorts(4)
   const [port = 0, uiPort = 0, httpPort = 0, metricsPort = 0] = lease.ports
-  const { binary, logFile, databaseFile, startTimeoutMs } = options
+  const { binary, logFile, databaseFile, searchAttributes, startTimeoutMs } = options
   for (const file of [logFile, databaseFile ?? logFile]) mkdirSync(dirname(file), { recursive: true })
   const address = `${LOOPBACK}:${port}`
   const server = new ServerProcess({
@@ -50,6 +52,8 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
         ? []
         : [`--db-filename=${databaseFile}`, '--sqlite-pragma=journal_mode=WAL']),
       `--dynamic-config-value=${FREQUENT_POLLS}`,
+      ...(searchAttributes?.map((name) => `--search-attribute=${name}=Keyword`) ?? []),
+      ...(searchAttributes ? [`--dynamic-config-value=${CACHED_ATTRIBUTES}`] : []),
     ],
     logFile,
     // The port is checked first, because the client takes seconds to notice that nothing listens.
@@ -83,6 +87,13 @@ const LOOPBACK = '127.0.0.1'
  * Source: Temporal, `TransferProcessorMaxPollRPS` in common/dynamicconfig/constants.go.
  */
 const FREQUENT_POLLS = 'history.transferProcessorMaxPollRPS=1000'
+
+/**
+ * Unlike other servers, the dev server reads the names of search attributes from its database for every use. That is more
+ * than half of all its queries.
+ * Source: Temporal, `ForceSearchAttributesCacheRefreshOnRead` in common/dynamicconfig/constants.go; `start-dev` of its CLI.
+ */
+const CACHED_ATTRIBUTES = 'system.forceSearchAttributesCacheRefreshOnRead=false'
 
 /** Once the namespace exists, runs can be started. */
 async function hasNamespace(address: string): Promise<boolean> {

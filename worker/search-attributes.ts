@@ -6,7 +6,7 @@ import { messageOf } from '../dsl/text/text.ts'
 /** `INDEXED_VALUE_TYPE_KEYWORD` of Temporal's API, temporal/api/enums/v1/common.proto. */
 const keyword = 2
 
-const names = ['QuorateCluster', 'QuorateRunbook', 'QuorateState', 'QuorateBy']
+export const attributeNames = ['QuorateCluster', 'QuorateRunbook', 'QuorateState', 'QuorateBy']
 
 export interface SearchAttributes {
   /** Returns true if the server has all search attributes. */
@@ -23,7 +23,7 @@ export function searchAttributes(
   let allThere = false
   const missing = async (): Promise<readonly string[]> => {
     const { customAttributes } = await connection.operatorService.listSearchAttributes({ namespace })
-    return names.filter((name) => Number(customAttributes?.[name]) !== keyword)
+    return attributeNames.filter((name) => Number(customAttributes?.[name]) !== keyword)
   }
   return {
     async known() {
@@ -63,9 +63,9 @@ export function advice(namespace: string, address: string, error: unknown): stri
 function commandFor(namespace: string, address: string): string {
   const cloud = cloudUi(address)
   if (cloud === undefined) {
-    const flags = names.map((name) => `--name ${name} --type Keyword`).join(' ')
+    const flags = attributeNames.map((name) => `--name ${name} --type Keyword`).join(' ')
     return `temporal operator search-attribute create --namespace ${namespace} ${flags}`
   }
-  const flags = names.map((name) => `--search-attribute ${name}=Keyword`).join(' ')
+  const flags = attributeNames.map((name) => `--search-attribute ${name}=Keyword`).join(' ')
   return `tcld namespace search-attributes add --namespace ${namespace} ${flags} (or on the namespace's page on ${cloud})`
 }
