@@ -32,7 +32,9 @@ export async function follow(
   let last: RunSnapshot | undefined
   try {
     const signal = options.signal === undefined ? {} : { signal: options.signal }
-    for await (const sight of watchRun(connection, id, signal)) {
+    const isLog = options.json !== true && !options.terminal.live
+    const pace = isLog ? { everyMs: LOG_EVERY_MS } : {}
+    for await (const sight of watchRun(connection, id, { ...signal, ...pace })) {
       if (sight.kind === 'seen') last = sight.run
       show.see(last, sight.kind === 'unreachable' ? sight.sinceMs : undefined)
       if (options.untilWaiting && last !== undefined && waitsForPerson(last)) break
@@ -42,6 +44,9 @@ export async function follow(
   }
   return last
 }
+
+/** Each look costs the worker and Temporal as much as a short step. A log gets the same lines from fewer looks. */
+const LOG_EVERY_MS = 1000
 
 /** Returns true if the run does not continue until a person decides. */
 export function waitsForPerson({ open, status }: RunSnapshot): boolean {
