@@ -58,7 +58,7 @@ export LC_ALL
 set -f
 ${pythonFunction}
 name=$2 kept=$3
-cd "$1" && mkdir -p "$kept" || exit 1
+cd "$1" && { [ -d "$kept" ] || mkdir -p "$kept"; } || exit 1
 choose_sum() {
   if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
     sum() { b2sum; }
@@ -100,7 +100,7 @@ while read -r blocks && IFS= read -r path; do
       wait
     } >"$kept/new.$$"
     touch -r "$kept/began.$$" "$kept/new.$$"
-    mkdir -p "\${hashes%/*}" && mv -f "$kept/new.$$" "$hashes" || exit 1
+    { [ -d "\${hashes%/*}" ] || mkdir -p "\${hashes%/*}"; } && mv -f "$kept/new.$$" "$hashes" || exit 1
   fi
   cat "$hashes"
 done

@@ -41,9 +41,12 @@ echo "user $(id -u)"
 [ -d "$root" ] || { echo other; exit 0; }
 cd "$root" || exit 1
 [ ! -e "$mark" ] || echo incoming
-find . 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
-find . -name '*[[:cntrl:]]*' | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'
-find . ! -type d ! -type f | sed 's/^/odd /'
+# One program finds out whether those below have anything to say.
+if [ -n "$(find . -name '*[[:cntrl:]]*' -print -o ! -type d ! -type f -print 2>&1)" ]; then
+  find . 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
+  find . -name '*[[:cntrl:]]*' | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'
+  find . ! -type d ! -type f | sed 's/^/odd /'
+fi
 find . -type f | while IFS= read -r path; do
   [ -r "$path" ] || [ ! -e "$path" ] || printf 'unreadable %s\\n' "$path"
 done

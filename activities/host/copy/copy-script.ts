@@ -64,7 +64,7 @@ umask 077
 set -f
 ${stampFunction}
 dir=$1 root=$2 token=$3
-mkdir -p "$dir" || exit 1
+[ -d "$dir" ] || mkdir -p "$dir" || exit 1
 printf '%s %s\\n' "$token" "$4" >"$dir/token.new" && mv "$dir/token.new" "$dir/token" || exit 1
 set +f
 for file in "$dir"/receiver.*; do
@@ -124,7 +124,7 @@ umask 077
 file=$HOME/.ssh/authorized_keys
 [ ! -L "$file" ] || exit 75
 [ $# -eq 2 ] || grep -q " $1\\$" "$file" 2>/dev/null || exit 0
-mkdir -p "$HOME/.ssh"
+[ -d "$HOME/.ssh" ] || mkdir -p "$HOME/.ssh"
 lock=$HOME/.ssh/.quorate-lock
 tries=0
 until mkdir "$lock" 2>/dev/null; do
