@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Json } from '../../dsl/program/program.ts'
@@ -31,8 +30,6 @@ export async function previewAction(
   const record = changeRecord()
   try {
     const ended = AbortSignal.any([signal, stop.signal])
-    // Every call to a host or a member adds a listener.
-    setMaxListeners(0, ended)
     const context = await readingContext(environment, { ...request, timeoutMs: longestMs, record }, ended)
     const prepared = action.prepare(request.with)
     const preview = await changesOf({ action, prepared, context, record, environment })

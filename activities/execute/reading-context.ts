@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { RunIdentity } from '../../workflows/contract/ports.ts'
 import type { ActionContext } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
@@ -35,6 +36,8 @@ export async function readingContext(
   { run, step = '', quorum = 'kept', timeoutMs = 15_000, record = changeRecord() }: Reading,
   signal: AbortSignal,
 ): Promise<ActionContext> {
+  // Every call to a host or a member adds a listener.
+  setMaxListeners(0, signal)
   const inventory = await environment.inventory()
   const hostsAt = (name: string, at?: string) =>
     environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))

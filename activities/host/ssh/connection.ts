@@ -229,10 +229,10 @@ function lostOf(stdout: Tail, stderr: Tail): Pick<Ran, 'lost'> {
 
 /** Calls `stop` once, after the timeout or when the signal aborts. Returns a function that cancels this. */
 function whenStopped({ timeoutMs, signal }: RunOptions, stop: (error: Error) => void): () => void {
-  const stopped = new AbortController()
+  const aborted = (): void => end(signal?.reason)
   const cancel = (): void => {
     clearTimeout(timer)
-    stopped.abort()
+    signal?.removeEventListener('abort', aborted)
   }
   const end = (reason: unknown): void => {
     cancel()
@@ -241,8 +241,8 @@ function whenStopped({ timeoutMs, signal }: RunOptions, stop: (error: Error) => 
   const late = (): void =>
     end(new CommandTimeout(`it did not end within ${(timeoutMs ?? 0) / 1000} s and was killed`))
   const timer = timeoutMs === undefined ? undefined : setTimeout(late, timeoutMs)
-  signal?.addEventListener('abort', () => end(signal.reason), { signal: stopped.signal })
-  if (signal?.aborted === true) end(signal.reason)
+  signal?.addEventListener('abort', aborted)
+  if (signal?.aborted === true) aborted()
   return cancel
 }
 
