@@ -34,10 +34,14 @@ interface Comparison {
   readonly quorate?: string
   /** The most that we accept: a ratio to the peer, a difference such as `+ 0.1 s`, or a figure of its own. */
   readonly goal?: string
+  /** The method that does the same work without any code of Quorate. A goal below its figure is out of reach. */
+  readonly limit?: string
 }
 
 /** See `World.alike`. Its number is that of the actions that the runbook runs one after another in the measured time. */
 const alike = 'bash with proofs and Temporal'
+
+const withCommand = 'Temporal and the command alone'
 
 type Work = () => Promise<void>
 
@@ -59,12 +63,12 @@ export const procedures = {
         ...(ansible && { Ansible: () => measured(() => ansible(join(peersDirectory, 'restart.yml'))) }),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: 'bash', goal: '1.0', limit: alike },
         { figure: 'whole run', peer: 'bash', quorate: 'Quorate with its trial', goal: '1.2' },
         { figure: 'whole run', peer: alike },
         { figure: 'whole run', peer: 'Ansible' },
-        { figure: 'downtime of a member', peer: 'bash', goal: '1.0' },
-        { figure: 'longest gap between writes', peer: 'bash', goal: '1.0' },
+        { figure: 'downtime of a member', peer: 'bash', goal: '1.0', limit: alike },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.0', limit: alike },
       ],
     }
   },
@@ -83,9 +87,9 @@ export const procedures = {
           measured(() => world.quorate('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })),
       },
       comparisons: [
-        { figure: 'downtime of a member', peer: 'bash', goal: '0.8' },
+        { figure: 'downtime of a member', peer: 'bash', goal: '0.8', limit: alike },
         { figure: 'downtime of a member', peer: alike },
-        { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: 'bash', goal: '1.0', limit: alike },
         { figure: 'whole run', peer: alike },
       ],
     }
@@ -106,7 +110,7 @@ export const procedures = {
           measured(() => world.quorate('etcd-rolling-upgrade', { version, soak: '0s', ask: 'false' })),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: '1.0' },
+        { figure: 'whole run', peer: 'bash', goal: '1.0', limit: alike },
         { figure: 'whole run', peer: alike },
       ],
     }
@@ -126,7 +130,7 @@ export const procedures = {
         Quorate: () => measured(() => world.quorate('etcd-restore-snapshot', inputs)),
       },
       comparisons: [
-        { figure: 'first write', peer: 'bash', goal: '1.0' },
+        { figure: 'first write', peer: 'bash', goal: '1.0', limit: alike },
         { figure: 'first write', peer: alike },
       ],
     }
@@ -151,15 +155,14 @@ export const procedures = {
         ssh: () => measured((times) => world.bash('look.sh', String(times))),
         Quorate: () => measured((times) => world.quorate(`look-${times}`, {})),
         'Temporal alone': () => measured(async (times) => (await world.bare.start(times)).result()),
-        'Temporal and the command alone': () =>
-          measured((times) => world.alike(times, 'look.sh', String(times))),
+        [withCommand]: () => measured((times) => world.alike(times, 'look.sh', String(times))),
         ...(ansible && { Ansible: () => measured((times) => ansible(playbook(times))) }),
       },
       comparisons: [
-        { figure: 'one step', peer: 'ssh', goal: '1.0' },
-        { figure: 'one step', peer: 'Ansible', goal: '0.1' },
+        { figure: 'one step', peer: 'ssh', goal: '1.0', limit: withCommand },
+        { figure: 'one step', peer: 'Ansible', goal: '0.1', limit: withCommand },
         { figure: 'one step', peer: 'Temporal alone' },
-        { figure: 'one step', peer: 'Temporal and the command alone' },
+        { figure: 'one step', peer: withCommand },
       ],
     }
   },

@@ -33,6 +33,8 @@ interface Row {
   /** The ratio of each round, in ascending order. */
   readonly ratios: readonly number[]
   readonly goal?: string
+  /** The ratio to the peer of the same work without any code of Quorate. */
+  readonly limit?: number
 }
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
@@ -98,7 +100,7 @@ function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): 
       .filter((result) => result.procedure === title && result.method === method)
       .map(({ figures }) => figures[figure] ?? NaN)
   return comparisons
-    .map(({ figure, peer, quorate = 'Quorate', goal }) => {
+    .map(({ figure, peer, quorate = 'Quorate', goal, limit }) => {
       const [ofPeer, ofQuorate] = [valuesOf(peer, figure), valuesOf(quorate, figure)]
       const [peerValue, quorateValue] = [median(ofPeer), median(ofQuorate)]
       const ratio = quorateValue / peerValue
@@ -112,6 +114,7 @@ function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): 
         ratio,
         ratios: ofQuorate.map((value, round) => value / (ofPeer[round] ?? NaN)).toSorted((a, b) => a - b),
         ...(goal && { goal }),
+        ...(limit && { limit: median(valuesOf(limit, figure)) / peerValue }),
       }
     })
     .filter(({ ratio }) => !Number.isNaN(ratio))
@@ -122,9 +125,20 @@ function printTable(rows: readonly Row[]): void {
     `${cpus()[0]?.model ?? 'unknown'}, ${cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds\n`,
   )
   console.log(
-    '| procedure | figure | instead | Quorate | ratio | in single rounds | goal |\n| --- | --- | --- | --- | --- | --- | --- |',
+    '| procedure | figure | instead | Quorate | ratio | in single rounds | goal | without Quorate |\n| --- | --- | --- | --- | --- | --- | --- | --- |',
   )
-  for (const { procedure, figure, peer, peerValue, quorate, quorateValue, ratio, ratios, goal } of rows) {
+  for (const {
+    procedure,
+    figure,
+    peer,
+    peerValue,
+    quorate,
+    quorateValue,
+    ratio,
+    ratios,
+    goal,
+    limit,
+  } of rows) {
     const cells = [
       ...[
         procedure,
@@ -133,6 +147,7 @@ function printTable(rows: readonly Row[]): void {
         `${quorate}: ${withUnit(figure, quorateValue)}`,
       ],
       ...[ratio.toFixed(2), `${ratios[0]?.toFixed(2)} – ${ratios.at(-1)?.toFixed(2)}`, goal ?? ''],
+      limit?.toFixed(2) ?? '',
     ]
     console.log(`| ${cells.join(' | ')} |`)
   }
