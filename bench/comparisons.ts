@@ -7,6 +7,7 @@ import { packageRoot } from '../lab/layout.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import type { Playbook } from './ansible.ts'
 import { type BenchData, snapshot, versionOf } from './data.ts'
+import { median } from './events.ts'
 import { lookPlaybook } from './look.ts'
 import { type Figure, type Figures, timed, untilFirstWrite, whileWriting } from './measure.ts'
 import { allAtOnce, RUNS, WAIT_MS } from './scale.ts'
@@ -170,9 +171,13 @@ export const procedures = {
   start(): Procedure {
     const node =
       (...args: readonly string[]) =>
-      async () => ({
-        'time to exit': await timed(() => runCommand(process.execPath, args, { timeoutMs: 60_000 })),
-      })
+      async () => {
+        // One start is so short that a busy moment doubles it.
+        const times: number[] = []
+        while (times.length < 5)
+          times.push(await timed(() => runCommand(process.execPath, args, { timeoutMs: 60_000 })))
+        return { 'time to exit': median(times) }
+      }
     return {
       title: 'start of the command',
       methods: {
