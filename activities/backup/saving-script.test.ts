@@ -24,10 +24,10 @@ const script = `bin=$1 address=127.0.0.1 port=$2 url=http://127.0.0.1:$2 part=$3
 ${savingFunctions}
 save_snapshot --dial-timeout=5m && mv "$part" "$3/saved"`
 
-async function save(shell: string) {
+async function save(shell: string, text = script) {
   const { etcdctl } = await createBinaryFinder().etcd('3.6')
   const words = [dirname(etcdctl), String(etcd.inventory.etcd['a']?.clientPort), directory]
-  return spawnSync(shell, ['-c', script, 'save', ...words], { encoding: 'utf8', timeout: 50_000 })
+  return spawnSync(shell, ['-c', text, 'save', ...words], { encoding: 'utf8', timeout: 25_000 })
 }
 
 test.each(['sh', 'bash'])(
@@ -45,5 +45,12 @@ test('etcdctl is ended when the member is dead, and no file remains', async () =
   const { status, stderr } = await save('sh')
   expect(stderr).toMatch(/etcd died during the snapshot: nothing answers at http:.* any more\n$/)
   expect(status).toBeGreaterThan(0)
+  expect(readdirSync(directory)).toEqual([])
+})
+
+test('etcdctl is ended when nobody reads the progress any more, as after a broken connection', async () => {
+  await etcd.stop('a')
+  const { error } = await save('sh', `(${script}) | true`)
+  expect(error).toBeUndefined()
   expect(readdirSync(directory)).toEqual([])
 })

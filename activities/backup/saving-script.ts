@@ -17,6 +17,8 @@ clean() { [ -z "$saving" ] || kill -9 "$saving" $watching 2>/dev/null; rm -f "$p
 give_up() { echo "$1" >&2; kill -9 "$saving"; exit; }
 # Prints the size of the file once a second. Ends etcdctl if the file stops growing while the port is closed, or for five minutes.
 watch_saving() {
+  # This shell prints the progress, so only it learns of a broken connection.
+  trap 'kill -9 "$saving"; exit' PIPE
   before= still=0 deaf=0
   while sleep 1 >/dev/null 2>&1 && kill -0 "$saving" 2>/dev/null; do
     now=$(wc -c 2>/dev/null <"$part.part")
