@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { measureDowntime } from '../lab/downtime.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startWriter, type Writer } from '../lab/writer.ts'
+import { lightClient } from './light-client.ts'
 import { healthPort } from './world.ts'
 
 /** Times in milliseconds, memory in megabytes. */
@@ -35,7 +36,10 @@ export async function whileWriting(
 ): Promise<Figures> {
   const writer = write(lab)
   const meters = members.map((hosts) =>
-    measureDowntime(hosts.map((host) => `${lab.host(host).address}:${healthPort}`)),
+    measureDowntime(
+      hosts.map((host) => `${lab.host(host).address}:${healthPort}`),
+      HEALTH_EVERY_MS,
+    ),
   )
   try {
     await sleep(AROUND_MS)
@@ -69,6 +73,14 @@ export async function untilFirstWrite(lab: HostsLab, work: () => Promise<void>):
 }
 
 const AROUND_MS = 500
+/** Every 20 ms, the questions and etcd's answers would take almost half a core from what is measured. */
+const HEALTH_EVERY_MS = 50
 
 const write = ({ endpoints, tls }: HostsLab): Writer =>
-  startWriter({ endpoints, pauseMs: 20, prefix: `writes-${Date.now()}/`, ...(tls && { tls }) })
+  startWriter({
+    endpoints,
+    pauseMs: 20,
+    connect: lightClient,
+    prefix: `writes-${Date.now()}/`,
+    ...(tls && { tls }),
+  })

@@ -17,9 +17,9 @@ export interface DowntimeMeter {
 
 /**
  * Measures the downtime of one member at its old and its new endpoint (`HOST:PORT`). It requests the health every
- * 20 ms, which in etcd includes a linearizable read. So a member without downtime shows 20 to 40 ms.
+ * `everyMs`, which in etcd includes a linearizable read. So a member without downtime shows up to twice that time.
  */
-export function measureDowntime(endpoints: readonly string[]): DowntimeMeter {
+export function measureDowntime(endpoints: readonly string[], everyMs = 20): DowntimeMeter {
   const gaps = createGapMeter(Date.now())
   // A new connection for each request would take processor time from what is measured.
   const agent = new Agent({ keepAlive: true })
@@ -34,7 +34,7 @@ export function measureDowntime(endpoints: readonly string[]): DowntimeMeter {
     answering = endpoint
     gaps.seen(Date.now())
   }
-  const timer = setInterval(() => endpoints.forEach((endpoint) => void ask(endpoint)), 20)
+  const timer = setInterval(() => endpoints.forEach((endpoint) => void ask(endpoint)), everyMs)
   let stopped: DowntimeFigures | undefined
   const figures = (): DowntimeFigures => {
     const { longestGapMs, longestGapAtMs } = gaps.figures(Date.now())

@@ -190,6 +190,15 @@ const AlarmsReply = z.object({ alarms: z.array(z.object({ memberID: Id, alarm: z
 
 const methods = loadMethods()
 
+/** etcd's method `Put`, for a client without gRPC's library. */
+export const putMethod = {
+  path: methods.kv('Put').path,
+  request: (key: string, value: string): Buffer =>
+    methods.kv('Put').requestSerialize({ key: Buffer.from(key), value: Buffer.from(value) }),
+  revisionIn: (reply: Buffer): number =>
+    Headed.parse(methods.kv('Put').responseDeserialize(reply)).header.revision,
+}
+
 /** Loads the methods from the protocol file of the `etcd3` package. */
 function loadMethods() {
   const path = createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto')

@@ -114,7 +114,7 @@ export function startWriter(options: WriterOptions): Writer {
   }
 }
 
-function etcdWriterClient(endpoint: string, tls: EtcdTls | undefined): WriterClient {
+export function etcdWriterClient(endpoint: string, tls: EtcdTls | undefined): WriterClient {
   const client = createEtcdClient(endpoint, tls)
   return { put: client.put, revisions: (prefix) => readAll(client, prefix), close: client.close }
 }
