@@ -111,6 +111,9 @@ await build({
   plugins: [commandParts, messages((definitions) => delete definitions.coresdk)],
 })
 
+// `lint` starts this file as a thread.
+await build({ ...shared, entryPoints: ['dist/cli/files/parse-thread.js'], outfile: 'dist/parse-thread.js' })
+
 await build({
   ...shared,
   entryPoints: {
