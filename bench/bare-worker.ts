@@ -1,13 +1,15 @@
-// A worker with the defaults of Temporal's SDK. Arguments: address of the server, task queue, bundle of the workflows.
+// A worker with the defaults of Temporal's SDK. Arguments: address of the server, task queue, bundle of the workflows,
+// then the three of `bareLook`.
 import process from 'node:process'
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
+import { bareLook } from './bare-look.ts'
 
-const [address = '', taskQueue = '', codePath = ''] = process.argv.slice(2)
+const [address = '', taskQueue = '', codePath = '', host = '', key = '', record = ''] = process.argv.slice(2)
 Runtime.install({ logger: new DefaultLogger('ERROR') })
 const worker = await Worker.create({
   connection: await NativeConnection.connect({ address }),
   taskQueue,
   workflowBundle: { codePath },
-  activities: { nothing: async () => undefined },
+  activities: { nothing: async () => undefined, look: bareLook(host, key, record) },
 })
 await worker.run()

@@ -1,7 +1,13 @@
-// Workflows whose activity does nothing. They show the time that Temporal itself needs.
+// Workflows without any code of Quorate. They show the time that Temporal itself needs.
 import { proxyActivities, sleep } from '@temporalio/workflow'
 
-const { nothing } = proxyActivities<{ readonly nothing: () => Promise<void> }>({ startToCloseTimeout: '1m' })
+const { nothing, look } = proxyActivities<Record<'nothing' | 'look', () => Promise<void>>>({
+  startToCloseTimeout: '1m',
+})
+
+export async function bareLooks(steps: number): Promise<void> {
+  for (let step = 0; step < steps; step++) await look()
+}
 
 export async function bare(steps: number, waitMs: number): Promise<void> {
   for (let step = 0; step < steps; step++) await nothing()

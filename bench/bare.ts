@@ -7,12 +7,15 @@ import type { WorkflowHandle } from '@temporalio/client'
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker'
 import type { TemporalConnection } from '../client/connection.ts'
 import { endWithParent } from '../lab/end-with-parent.ts'
+import type { HostsLab } from '../lab/hosts/handle.ts'
 
 /** A Temporal worker without Quorate, in a process of its own. */
 export interface BareWorker {
   readonly pid: number
   /** Starts a workflow that runs the activity `nothing` so many times, and then waits. */
   start(steps: number, waitMs?: number): Promise<WorkflowHandle>
+  /** Asks h1 so many times whether etcd runs there. See `bareLook`. */
+  look(steps: number): Promise<void>
   stop(): void
 }
 
@@ -28,6 +31,7 @@ export const bareRun = (address: string, steps: number): readonly string[] => [
 export async function startBareWorker(
   { client, address }: TemporalConnection,
   directory: string,
+  lab: HostsLab,
 ): Promise<BareWorker> {
   const workflowsPath = join(import.meta.dirname, 'bare-workflows.js')
   const bundle = join(directory, 'bare-bundle.js')
@@ -35,17 +39,19 @@ export async function startBareWorker(
     bundle,
     (await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') })).code,
   )
-  const args = [join(import.meta.dirname, 'bare-worker.js'), address, taskQueue, bundle]
+  const ofLook = [
+    lab.host('h1').address,
+    join(lab.directory, 'ssh', 'id_ed25519'),
+    join(directory, 'bare-record'),
+  ]
+  const args = [join(import.meta.dirname, 'bare-worker.js'), address, taskQueue, bundle, ...ofLook]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2] })
   if (child.pid === undefined) throw new Error('The worker without Quorate did not start.')
   child.once('exit', endWithParent(child.pid))
-  const start = (steps: number, waitMs = 0) =>
-    client.workflow.start('bare', {
-      taskQueue,
-      workflowId: randomUUID(),
-      workflowExecutionTimeout: '5m',
-      args: [steps, waitMs],
-    })
+  const options = (...args: number[]) =>
+    ({ taskQueue, workflowId: randomUUID(), workflowExecutionTimeout: '5m', args }) as const
+  const start = (steps: number, waitMs = 0) => client.workflow.start('bare', options(steps, waitMs))
+  const look = (steps: number): Promise<void> => client.workflow.execute('bareLooks', options(steps))
   await (await start(1)).result()
-  return { pid: child.pid, start, stop: () => void child.kill('SIGKILL') }
+  return { pid: child.pid, start, look, stop: () => void child.kill('SIGKILL') }
 }

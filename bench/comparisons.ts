@@ -42,7 +42,7 @@ interface Comparison {
 /** See `World.alike`. Its number is that of the actions that the runbook runs one after another in the measured time. */
 const alike = 'bash with proofs and Temporal'
 
-const withCommand = 'Temporal and the command alone'
+const bareLook = 'Temporal with SSH and a record'
 
 type Work = () => Promise<void>
 
@@ -156,14 +156,14 @@ export const procedures = {
         ssh: () => measured((times) => world.bash('look.sh', String(times))),
         Quorate: () => measured((times) => world.quorate(`look-${times}`, {})),
         'Temporal alone': () => measured(async (times) => (await world.bare.start(times)).result()),
-        [withCommand]: () => measured((times) => world.alike(times, 'look.sh', String(times))),
+        [bareLook]: () => measured((times) => world.bare.look(times)),
         ...(ansible && { Ansible: () => measured((times) => ansible(playbook(times))) }),
       },
       comparisons: [
-        { figure: 'one step', peer: 'ssh', goal: '1.0', limit: withCommand },
-        { figure: 'one step', peer: 'Ansible', goal: '0.1', limit: withCommand },
+        { figure: 'one step', peer: 'ssh', goal: '1.0', limit: bareLook },
+        { figure: 'one step', peer: 'Ansible', goal: '0.1', limit: bareLook },
         { figure: 'one step', peer: 'Temporal alone' },
-        { figure: 'one step', peer: withCommand },
+        { figure: 'one step', peer: bareLook },
       ],
     }
   },

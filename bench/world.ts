@@ -92,7 +92,7 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
     const workerPid = Number(readFileSync(join(directory, 'worker', 'worker.pid'), 'utf8'))
     const connection = await openConnection({ environment: onlyServer({}, temporal.address) })
     closers.push(() => connection.close())
-    const bare = await startBareWorker(connection, directory)
+    const bare = await startBareWorker(connection, directory, lab)
     closers.push(async () => bare.stop())
     const used = () => ({ worker: processorMs(workerPid), temporal: processorMs(temporal.pid() ?? 0) })
     const peerEnvironment = await preparePeers(lab, directory, dirname((await finder.etcd('3.6')).etcdctl))
