@@ -10,6 +10,8 @@ export interface ServerOptions {
   readonly address: string
   readonly program: string
   readonly args: readonly string[]
+  /** Variables beside those of this process. */
+  readonly environment?: Readonly<Record<string, string>>
   /** The server's output is appended to this file. */
   readonly logFile: string
   /** Returns whether the server answers requests. */
@@ -40,9 +42,13 @@ export class ServerProcess {
 
   /** Resolves when the server answers. If it does not, ends it and throws with the end of its log. */
   async start(): Promise<void> {
-    const { program, args, logFile } = this.#options
+    const { program, args, environment, logFile } = this.#options
     const log = openSync(logFile, 'a')
-    const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log] })
+    const child = spawn(program, args, {
+      detached: true,
+      env: { ...process.env, ...environment },
+      stdio: ['ignore', log, log],
+    })
     closeSync(log)
     const cancel = child.pid === undefined ? () => undefined : endWithParent(child.pid)
     this.#child = child

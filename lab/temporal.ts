@@ -1,4 +1,5 @@
 import { mkdirSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
 import { Connection } from '@temporalio/client'
 import { allocatePorts, isListening } from './ports.ts'
@@ -55,6 +56,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
       ...(searchAttributes?.map((name) => `--search-attribute=${name}=Keyword`) ?? []),
       ...(searchAttributes ? [`--dynamic-config-value=${CACHED_ATTRIBUTES}`] : []),
     ],
+    environment: { GOMAXPROCS: halfOfCores() },
     logFile,
     // The port is checked first, because the client takes seconds to notice that nothing listens.
     answers: async () => (await isListening(port)) && hasNamespace(address),
@@ -94,6 +96,12 @@ const FREQUENT_POLLS = 'history.transferProcessorMaxPollRPS=1000'
  * Source: Temporal, `ForceSearchAttributesCacheRefreshOnRead` in common/dynamicconfig/constants.go; `start-dev` of its CLI.
  */
 const CACHED_ATTRIBUTES = 'system.forceSearchAttributesCacheRefreshOnRead=false'
+
+/**
+ * The server shares the machine with the worker, and does one thing after another in SQLite. With all cores it spends a fifth
+ * of its processor time on passing work between them. Source of the variable: https://pkg.go.dev/runtime.
+ */
+const halfOfCores = (): string => String(Math.ceil(availableParallelism() / 2))
 
 /** Once the namespace exists, runs can be started. */
 async function hasNamespace(address: string): Promise<boolean> {
