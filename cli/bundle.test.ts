@@ -44,7 +44,7 @@ test('`lint` finds the same problems in many files, which a second thread parses
 test('the thread of `lint` sends what the command itself would make of a file', async () => {
   const path = 'runbooks/etcd-migrate-node.yaml'
   const { port1, port2 } = new MessageChannel()
-  const workerData = { paths: [path], port: port2 }
+  const workerData = { paths: [path], port: port2, begun: new Int32Array(new SharedArrayBuffer(4)) }
   await once(new Worker(resolve('dist/parse-thread.js'), { workerData, transferList: [port2] }), 'exit')
   const text = readFileSync(path, 'utf8')
   const yaml = readYaml(path, text)

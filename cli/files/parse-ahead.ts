@@ -10,9 +10,20 @@ const threadFile = join(import.meta.dirname, '..', 'parse-thread.js')
 /** For fewer files, the start of a thread takes longer than it saves. */
 const FEWEST = 8
 
+/** The first file takes long to parse, because the parser is compiled then. So the thread gets this time for it. */
+const FIRST_MS = 100
+
+export interface ThreadData {
+  readonly paths: readonly string[]
+  /** Receives the text and the root of each valid file. */
+  readonly port: MessagePort
+  /** Becomes 1 after the first file. */
+  readonly begun: Int32Array
+}
+
 /**
- * Runs `work` while a second thread parses these YAML files, which is a third of the time to check them. `work` never
- * waits for the thread: it parses a file itself if the thread has not got to it, or has failed.
+ * Runs `work` while a second thread parses these YAML files, which is a third of the time to check them. `work` parses
+ * a file itself if the thread has not got to it, or has failed.
  */
 export async function parseAhead<Result>(
   paths: readonly string[],
@@ -20,10 +31,11 @@ export async function parseAhead<Result>(
 ): Promise<Result> {
   if (paths.length < FEWEST || availableParallelism() < 2) return work()
   const { port1, port2 } = new MessageChannel()
-  const workerData = { paths: testsLast(paths), port: port2 }
+  const begun = new Int32Array(new SharedArrayBuffer(4))
+  const workerData: ThreadData = { paths: testsLast(paths), port: port2, begun }
   const thread = new Worker(threadFile, { workerData, transferList: [port2] }).on('error', () => undefined)
   const { takeParsedFrom } = await import('../../dsl/yaml/read-yaml.ts')
-  takeParsedFrom(receivedAt(port1))
+  takeParsedFrom(receivedAt(port1, begun))
   try {
     return await work()
   } finally {
@@ -37,9 +49,11 @@ const testsLast = (paths: readonly string[]): readonly string[] =>
   paths.toSorted((a, b) => Number(a.includes('.test.')) - Number(b.includes('.test.')))
 
 /** Finds results by their text, so a file that has changed since the thread read it is parsed again. */
-function receivedAt(port: MessagePort): ParsedAhead {
+function receivedAt(port: MessagePort, begun: Int32Array): ParsedAhead {
   const roots = new Map<string, YamlNode>()
   return (text) => {
+    Atomics.wait(begun, 0, 0, FIRST_MS)
+    Atomics.store(begun, 0, 1)
     while (!roots.has(text)) {
       const next: { readonly message: readonly [string, YamlNode] } | undefined = receiveMessageOnPort(port)
       if (next === undefined) return undefined
