@@ -3,7 +3,7 @@ import { type EtcdTls, putMethod, type PutOutcome } from '../lab/etcd-client.ts'
 import { etcdWriterClient, type WriterClient } from '../lab/writer.ts'
 
 /**
- * A client that writes to etcd with plain HTTP/2. gRPC's library would take a sixth of a core more from what is measured.
+ * A client that writes to etcd with plain HTTP/2. gRPC's library would take an eighth of a core more from what is measured.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
  */
 export function lightClient(endpoint: string, tls: EtcdTls | undefined): WriterClient {
