@@ -6,6 +6,7 @@ import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { Effect, Json, RetrySpec } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../workflows/contract/ports.ts'
 import type { EtcdCluster } from '../etcd/client/cluster.ts'
+import type { Answer } from '../common/answer.ts'
 import { InputError } from '../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../http/client.ts'
 import type { Ended, Program } from '../common/run-program.ts'
@@ -81,8 +82,39 @@ export interface Action extends ActionSpec {
   readonly prepare: (raw: unknown) => PreparedAction
 }
 
+/**
+ * Something that a changing action needs. The plan, the start of a run and the action itself evaluate the same check.
+ * `Input` has only the fields that the check reads, so that it can run before the other inputs are known.
+ */
+export interface Precondition<Input> {
+  /** Unique in the catalogue, such as `data-directory-free`. */
+  readonly name: string
+  /** A sentence for the reference: "The host has no data directory." */
+  readonly requires: string
+  /** The fields of `Input`. */
+  readonly inputs: readonly string[]
+  /**
+   * Actions that can make the check true. After such a step on the same host, or on no certain host, the check is left
+   * to the action itself, because the answer at the start of the run would be out of date.
+   */
+  readonly establishedBy?: readonly string[]
+  /**
+   * Only reads. An action may run twice, so the check must also pass when the action is half done, and when it is done
+   * unless its `probe` sees that. Anything but `yes` refuses the action.
+   */
+  readonly check: (input: Input, context: ActionContext) => Promise<Answer>
+}
+
+/** A precondition with its input. */
+export interface BoundPrecondition {
+  readonly name: string
+  readonly establishedBy: readonly string[]
+  readonly check: (context: ActionContext) => Promise<Answer>
+}
+
 /** An action bound to a valid input. */
 export interface PreparedAction {
+  readonly preconditions?: readonly BoundPrecondition[]
   readonly run: (context: ActionContext) => Promise<unknown>
   /** Returns the output if the effect already exists, else undefined. Called before every attempt. */
   readonly probe?: (context: ActionContext) => Promise<unknown>
@@ -136,6 +168,8 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly timeoutMs?: number
   /** Default: 3 attempts for a read, else 1. An attempt whose worker died is always repeated. */
   readonly retry?: RetrySpec
+  /** Every reason for which a changing action refuses, other than the engine's guards. */
+  readonly preconditions?: readonly Precondition<NoInfer<z.output<In>>>[]
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal
@@ -172,7 +206,17 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 }
 
 function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
-  { name, input: schema, run, probe, disrupts, takes, foresees, oneChange }: Definition<In, Out>,
+  {
+    name,
+    input: schema,
+    preconditions = [],
+    run,
+    probe,
+    disrupts,
+    takes,
+    foresees,
+    oneChange,
+  }: Definition<In, Out>,
   raw: unknown,
 ): PreparedAction {
   const checked = schema.safeParse(raw)
@@ -180,6 +224,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
   const input = checked.data
   return {
+    preconditions: preconditions.map((precondition) => bindPrecondition(precondition, input)),
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disrupts && { disrupts: disrupts(input) }),
@@ -187,6 +232,13 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     ...(foresees && { foresees: (model: ClusterModel) => foresees(input, model) }),
     ...(oneChange && { oneChange }),
   }
+}
+
+function bindPrecondition<Input>(
+  { name, establishedBy = [], check }: Precondition<Input>,
+  input: Input,
+): BoundPrecondition {
+  return { name, establishedBy, check: (context) => check(input, context) }
 }
 
 function invalidFields({ issues }: z.ZodError): string {

@@ -12,10 +12,16 @@ export class RefusedError extends Error {
   override readonly name = 'RefusedError'
   /** The guard of the engine that refused, if it was one. */
   readonly guard: GuardName | undefined
+  /** The name of the action's precondition that does not hold, if it was one. */
+  readonly precondition: string | undefined
 
-  constructor(message: string, options: ErrorOptions & { readonly guard?: GuardName } = {}) {
+  constructor(
+    message: string,
+    options: ErrorOptions & { readonly guard?: GuardName; readonly precondition?: string } = {},
+  ) {
     super(message, options)
     this.guard = options.guard
+    this.precondition = options.precondition
   }
 }
 

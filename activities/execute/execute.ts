@@ -7,6 +7,7 @@ import { asJson } from '../common/as-json.ts'
 import type { Environment } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
+import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
 import { atAddress } from '../host/ssh/hosts.ts'
 import { bringingPrograms } from '../binary/pod-programs.ts'
@@ -145,6 +146,7 @@ async function runOnce(
   const release = oneDisruption(context, prepared.disrupts?.cluster)
   try {
     if (harms(action)) await refuseUnlocked(attempt, request, signal)
+    await requirePreconditions(prepared, context)
     await recordGuard(
       performance,
       prepared,

@@ -6,6 +6,7 @@ import type { Preview, PreviewRequest } from '../../workflows/contract/plan.ts'
 import type { FailureKind } from '../../workflows/contract/ports.ts'
 import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
+import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../common/as-json.ts'
 import { classified, kinds } from './execute.ts'
 import { guarded, harms } from './guarded.ts'
@@ -139,10 +140,12 @@ async function runUntilKnown(
   context: ActionContext,
   record: ChangeRecord,
 ): Promise<End> {
-  const running: Promise<End> = prepared.run(context).then(
-    (output): End => ({ kind: 'done', output }),
-    (error: unknown): End => ({ kind: 'failed', error }),
-  )
+  const running: Promise<End> = requirePreconditions(prepared, context)
+    .then(() => prepared.run(context))
+    .then(
+      (output): End => ({ kind: 'done', output }),
+      (error: unknown): End => ({ kind: 'failed', error }),
+    )
   const timers = new AbortController()
   const { signal } = timers
   const abandonAfter = async (ms: number): Promise<End> => {
