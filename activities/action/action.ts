@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { ActionSpec, JsonSchema } from '../../dsl/program/action-spec.ts'
+import type { ActionSpec, JsonSchema, PreconditionSpec } from '../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
@@ -80,6 +80,11 @@ export interface Action extends ActionSpec {
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   /** Checks an input. Throws an `InputError` that names every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
+  /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
+  readonly bindPrecondition?: (
+    name: string,
+    raw: Readonly<Record<string, Json>>,
+  ) => BoundPrecondition | undefined
 }
 
 /**
@@ -98,6 +103,8 @@ export interface Precondition<Input> {
    * to the action itself, because the answer at the start of the run would be out of date.
    */
   readonly establishedBy?: readonly string[]
+  /** Set if those actions can make the check true from another host too. */
+  readonly onAnyHost?: true
   /**
    * Only reads. An action may run twice, so the check must also pass when the action is half done, and when it is done
    * unless its `probe` sees that. Anything but `yes` refuses the action.
@@ -108,7 +115,6 @@ export interface Precondition<Input> {
 /** A precondition with its input. */
 export interface BoundPrecondition {
   readonly name: string
-  readonly establishedBy: readonly string[]
   readonly check: (context: ActionContext) => Promise<Answer>
 }
 
@@ -187,7 +193,7 @@ const effectRetry: RetrySpec = { attempts: 1, intervalMs: 1000, backoff: 2 }
 export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
 ): Action {
-  const { name, title, doc, effect, subject, example, input, output } = definition
+  const { name, title, doc, effect, subject, example, input, output, preconditions = [] } = definition
   return Object.freeze({
     name,
     title,
@@ -201,7 +207,12 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
     ...(definition.complete && { complete: definition.complete }),
     ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
+    ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),
     prepare: (raw: unknown) => prepared(definition, raw),
+    bindPrecondition: (wanted: string, raw: Readonly<Record<string, Json>>) => {
+      const precondition = preconditions.find((one) => one.name === wanted)
+      return precondition && bind(precondition, partOfInput(definition, precondition.inputs, raw))
+    },
   })
 }
 
@@ -224,7 +235,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
   const input = checked.data
   return {
-    preconditions: preconditions.map((precondition) => bindPrecondition(precondition, input)),
+    preconditions: preconditions.map((precondition) => bind(precondition, input)),
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disrupts && { disrupts: disrupts(input) }),
@@ -234,11 +245,30 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   }
 }
 
-function bindPrecondition<Input>(
-  { name, establishedBy = [], check }: Precondition<Input>,
-  input: Input,
-): BoundPrecondition {
-  return { name, establishedBy, check: (context) => check(input, context) }
+function bind<Input>({ name, check }: Precondition<Input>, input: Input): BoundPrecondition {
+  return { name, check: (context) => check(input, context) }
+}
+
+function specOf({
+  name,
+  requires,
+  inputs,
+  establishedBy = [],
+  onAnyHost,
+}: Precondition<never>): PreconditionSpec {
+  return { name, requires, inputs, establishedBy, ...(onAnyHost && { onAnyHost }) }
+}
+
+/** Checks some fields of an input, and fills in their defaults. A precondition reads no others. */
+function partOfInput<In extends z.ZodObject>(
+  { name, input }: { readonly name: string; readonly input: In },
+  fields: readonly string[],
+  raw: Readonly<Record<string, Json>>,
+): z.output<In> {
+  const shape = Object.fromEntries(Object.entries(input.shape).filter(([field]) => fields.includes(field)))
+  const checked = z.object(shape).safeParse(raw)
+  if (checked.success) return z.custom<z.output<In>>().parse(checked.data)
+  throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
 }
 
 function invalidFields({ issues }: z.ZodError): string {

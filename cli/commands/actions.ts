@@ -3,7 +3,7 @@ import { allActions } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { roomIn, table } from '../view/table.ts'
-import { wrapped } from '../view/terminal.ts'
+import { hanging, wrapped } from '../view/terminal.ts'
 
 export const actions: Command = {
   name: 'actions',
@@ -25,13 +25,20 @@ export const actions: Command = {
       const rows = all.map(({ name, effect, title }) => [name, effect, title])
       terminal.out(table(['ACTION', 'EFFECT', 'DESCRIPTION'], rows, columns))
     } else {
-      const { name, effect, title, doc, input, output } = action
+      const { name, effect, title, doc, input, output, preconditions = [] } = action
       terminal.out(
         [
           `${name} (${effect}): ${title}`,
           '',
           ...wrapped(doc, columns),
           '',
+          ...(preconditions.length === 0
+            ? []
+            : [
+                'Preconditions:',
+                ...preconditions.flatMap(({ requires }) => hanging(`- ${requires}`, columns, '  ', 4)),
+                '',
+              ]),
           'Input (with):',
           ...fieldLines(input),
           '',
@@ -44,8 +51,9 @@ export const actions: Command = {
   },
 }
 
-function asJson({ name, title, doc, effect, input, output, timeoutMs, retry }: ActionSpec): object {
-  return { name, title, doc, effect, input, output, timeoutMs, retry }
+function asJson(action: ActionSpec): object {
+  const { name, title, doc, effect, input, output, timeoutMs, retry, preconditions = [] } = action
+  return { name, title, doc, effect, input, output, timeoutMs, retry, preconditions }
 }
 
 function fieldLines(schema: unknown): readonly string[] {

@@ -19,7 +19,8 @@ export function actionsPage(actions: readonly PagedAction[], madeBy: string): st
   ].join('\n\n')
 }
 
-function actionMarkdown({ name, title, doc, effect, input, output, example }: PagedAction): string {
+function actionMarkdown(action: PagedAction): string {
+  const { name, title, doc, effect, input, output, example, preconditions = [] } = action
   const inputs = fieldsOf(input).map(([field, shape, needed]) => {
     const given = needed && shape['default'] === undefined ? 'yes' : defaultOf(shape)
     return `| \`${field}\` | ${cell(typeOf(shape))} | ${given} | ${described(shape)} |`
@@ -31,6 +32,9 @@ function actionMarkdown({ name, title, doc, effect, input, output, example }: Pa
     `## ${name}`,
     `**${title}** · \`${effect}\``,
     doc,
+    ...(preconditions.length === 0
+      ? []
+      : ['Preconditions:', preconditions.map(({ requires }) => `- ${requires}`).join('\n')]),
     ['| input | type | required | |', '|---|---|---|---|', ...inputs].join('\n'),
     ['| output | type | |', '|---|---|---|', ...outputs].join('\n'),
     ['```yaml', `uses: ${name}`, `with: ${JSON.stringify(example)}`, '```'].join('\n'),

@@ -23,6 +23,16 @@ export interface ActionSpec {
   /** The timeout of one attempt. */
   readonly timeoutMs: number
   readonly retry: RetrySpec
+  readonly preconditions?: readonly PreconditionSpec[]
+}
+
+/** The description of something that a changing action needs. `Precondition` in `activities/` explains the fields. */
+export interface PreconditionSpec {
+  readonly name: string
+  readonly requires: string
+  readonly inputs: readonly string[]
+  readonly establishedBy: readonly string[]
+  readonly onAnyHost?: true
 }
 
 export type Catalogue = ReadonlyMap<string, ActionSpec>
