@@ -6,6 +6,8 @@ import { attempt } from '../common/failure.ts'
 import { clockOffset, hostFacts } from '../host/look/facts.ts'
 import { portsSeenFrom } from '../host/look/ports.ts'
 import { layoutOn, memberOn } from '../common/look-up.ts'
+import { unknownExit } from '../etcd/managers/exit-cause.ts'
+import { readLastStart } from '../etcd/managers/last-start.ts'
 import { fencedBy } from '../etcd/managers/fence-note.ts'
 import { isFenced, serviceState } from '../etcd/managers/manager.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
@@ -44,6 +46,7 @@ export async function surveyHost(
   const [ways, ...parts] = await Promise.all([
     check('The network', () => waysFrom(host, cluster)),
     check('The service', () => serviceOf(host, layout)),
+    check('The log', async () => ({ lastStart: await readLastStart(host, layout.service) })),
     check('The version', async () => ({ version: (await hostFacts(host, layout)).etcd ?? '' })),
     check('The disk', () => diskSeen(host, layout)),
     check('The clock', () => clockSeen(host)),
@@ -62,6 +65,7 @@ function blankHost(cluster: Cluster, host: string): HostSeen {
     reachable: false,
     why: '',
     service: 'unknown',
+    lastStart: unknownExit('Its log was not read.'),
     fenced: false,
     fencedBy: '',
     version: '',

@@ -1,3 +1,4 @@
+import { judgeLog } from '../etcd/managers/exit-cause.ts'
 import { quorumOf } from '../etcd/look/assess.ts'
 import { type Inspection, type MemberView, unknownLag } from '../etcd/look/inspection.ts'
 import type { DatabaseSeen, HostSeen, Surveyed, Way } from './survey-view.ts'
@@ -141,6 +142,7 @@ function hostOf(at: number, size: number, { host }: Sample): HostSeen {
     member: isMember ? `etcd-${at}` : '',
     reachable: true,
     why: '',
+    lastStart: judgeLog('etcd runs'),
     fenced: false,
     leftOut: false,
     fencedBy: '',

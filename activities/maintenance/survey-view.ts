@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { inspection } from '../etcd/look/inspection.ts'
+import { exitCauseNames } from '../etcd/managers/known-exits.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -9,6 +10,17 @@ const certificate = z.strictObject({
   path: text.describe('The file'),
   endsAt: text.describe('Expiry time in UTC'),
   days: whole.describe('Whole days until it expires; negative afterwards'),
+})
+
+/** How the latest start of etcd ended. */
+const lastStart = z.strictObject({
+  cause: z.enum(exitCauseNames).describe('The cause; "noEnd" if the log shows no end'),
+  line: text.describe('The line of the log that shows it; "" if there is none'),
+  remedy: z
+    .enum(['start', 'room', 'repair', 'replace', 'unknown'])
+    .describe('What helps: another start, free space, a repair of host or settings, or new data'),
+  repeated: z.boolean().describe('The start before it failed in the same way'),
+  text: text.describe('The cause and the line, as sentences'),
 })
 
 /** The state of one host. Unknown fields are "" or -1, and `unknown` has the reason. */
@@ -21,6 +33,7 @@ export const hostSeen = z.strictObject({
   service: z
     .enum(['running', 'restarting', 'stopped', 'unknown'])
     .describe('State of etcd in the service manager'),
+  lastStart: lastStart.describe("How the latest start of etcd ended, from etcd's log"),
   fenced: z.boolean().describe('etcd is fenced there, so it cannot start'),
   fencedBy: text.describe('The run that fenced it; "" if none did, or if unknown'),
   version: text.describe('Version of the installed etcd; the running one can be different'),

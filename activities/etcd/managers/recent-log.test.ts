@@ -1,29 +1,30 @@
 import { expect, test } from '@jest/globals'
-import { failureLine } from './recent-log.ts'
+import { explainLog } from './recent-log.ts'
 
 const line = (level: string, msg: string) => `{"level":"${level}","msg":"${msg}"}`
 const stop = [
+  line('info', 'received signal; shutting down'),
   line('info', 'skipped leadership transfer; local server is not leader'),
   line('error', 'use of closed network connection'),
   line('info', 'closed etcd server'),
 ]
 
-test.each<[string, readonly string[], string | undefined]>([
-  ['a regular stop is no failure', stop, undefined],
+test.each<[string, readonly string[], RegExp]>([
+  ['a regular stop is no failure', stop, /^$/],
   [
     'an unknown flag after a stop',
     [...stop, 'flag provided but not defined: -experimental-x', 'Usage:', '  etcd [flags]'],
-    'flag provided but not defined: -experimental-x',
+    /refuses its settings\. Its log says "flag provided but not defined: -experimental-x"\.$/,
   ],
   [
-    'a known message takes precedence over a later unknown one',
-    [...stop, line('fatal', 'cluster ID mismatch'), line('error', 'something else')],
-    line('fatal', 'cluster ID mismatch'),
+    'a known warning of an etcd that still runs',
+    [line('warn', 'request cluster ID mismatch'), line('error', 'something else')],
+    /says "request cluster ID mismatch"\. A member of another cluster/,
   ],
   [
-    'the last severe line',
-    [line('error', 'one'), line('fatal', 'two'), line('info', 'three')],
-    line('fatal', 'two'),
+    'a file that etcd may not open is no matter of its access control',
+    [line('fatal', 'open /data: permission denied')],
+    /may not use one of its files\. Its log says "open \/data: permission denied"\.$/,
   ],
-  ['an empty log', [''], undefined],
-])('%s', (_what, lines, expected) => expect(failureLine(lines)).toBe(expected))
+  ['an empty log', [''], /^$/],
+])('%s', (_what, lines, expected) => expect(explainLog(lines.join('\n'))).toMatch(expected))

@@ -1,43 +1,31 @@
 import type { Service } from '../../../dsl/inventory/inventory.ts'
-import { explainEtcd } from '../client/errors.ts'
+import { oneLine } from '../../../dsl/text/text.ts'
+import { etcdErrorCode, explainEtcd } from '../client/errors.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { serviceManager } from './manager.ts'
+import { hasFailed, judgeLog, latestLines, messageIn } from './exit-cause.ts'
+import { readLog } from './last-start.ts'
 
 /** Adds the reason from the end of etcd's log to the error of a failed start, with an explanation. */
 export async function withRecentLog(error: unknown, host: RemoteHost, service: Service): Promise<unknown> {
   if (!(error instanceof ActionError)) return error
-  const why = explainEtcd(error.message) || (await explainRecentLog(host, service))
+  const log = await readLog(host, service, 3)
+  const why = ('value' in log && explainLog(log.value)) || wayOut(error.message)
   return why === '' ? error : new ActionError(`${error.message} ${why}`, { cause: error })
 }
 
-/** Quotes and explains the last failure in etcd's log. Returns "" if there is no failure or no log. */
-async function explainRecentLog(host: RemoteHost, service: Service): Promise<string> {
-  const { log } = serviceManager(service)
-  if (!log) return ''
-  const { stdout, stderr } = await host.exec({ reads: true, argv: log, privileged: true })
-  const line = failureLine(`${stdout}\n${stderr}`.trim().split('\n'))
-  return line === undefined ? '' : `etcd's log says "${messageIn(line)}". ${explainEtcd(line)}`.trim()
+/** Quotes and explains what went wrong in the latest start. Returns "" if nothing did. */
+export function explainLog(log: string): string {
+  const start = judgeLog(log)
+  if (hasFailed(start)) return `${start.text} ${wayOut(start.line)}`.trim()
+  if (start.cause === 'stopped') return ''
+  // `info` lines contain words that mean a failure elsewhere, such as "local server is not leader".
+  const known = latestLines(log).findLast(
+    (line) => !/"level":"(info|debug)"| [ID] \| /.test(line) && wayOut(line) !== '',
+  )
+  return known === undefined ? '' : `etcd's log says "${oneLine(messageIn(known), 300)}". ${wayOut(known)}`
 }
 
-/**
- * Returns the last line that `explainEtcd` knows, else the last severe one. Ignores lines before the last regular stop.
- */
-export function failureLine(lines: readonly string[]): string | undefined {
-  const since = lines.slice(lines.findLastIndex((line) => line.includes('"closed etcd server"')) + 1)
-  // `info` lines of a regular stop contain words that mean a failure elsewhere, such as "local server is not leader".
-  const known = since.findLast((line) => !/"level":"(info|debug)"/.test(line) && explainEtcd(line) !== '')
-  return known ?? since.findLast((line) => severe.some((pattern) => pattern.test(line)))
-}
-
-/** etcd logs conflicting flags as a warning, and prints unknown flags as plain text. */
-const severe = [
-  /"level":"(error|panic|fatal|dpanic)"|"msg":"failed to verify flags"|^(panic|fatal)\b/i,
-  /^flag provided but not defined|^invalid value .* for flag/i,
-]
-
-/** Returns the field `error` or `msg` of a JSON line. */
-function messageIn(line: string): string {
-  const field = (name: string) => new RegExp(`"${name}":"((?:[^"\\\\]|\\\\.)*)"`).exec(line)?.[1]
-  return (field('error') ?? field('msg') ?? line).slice(0, 300)
-}
+/** In a start, "permission denied" is about a file, and not about etcd's access control. */
+const wayOut = (words: string): string =>
+  etcdErrorCode(words) === 'permissionDenied' ? '' : explainEtcd(words)

@@ -1,0 +1,135 @@
+import { oneLine } from '../../../dsl/text/text.ts'
+import { causeIn, type ExitCause, exitCauses, type Remedy } from './known-exits.ts'
+
+/** How the latest start of etcd on a host ended. */
+export interface LastStart {
+  readonly cause: ExitCause
+  /** The line of the log that shows the cause, without its time and stack. "" if there is none. */
+  readonly line: string
+  readonly remedy: Remedy
+  /** True if the start before it failed in the same way. */
+  readonly repeated: boolean
+  /** The cause and the line, as sentences. */
+  readonly text: string
+}
+
+/** Reads the end of etcd's log: JSON, the console format, the plain format of 3.4, and what systemd adds. Pure. */
+export function judgeLog(log: string): LastStart {
+  const starts = startsIn(log)
+  const latest = starts.at(-1)
+  if (!latest) return unknownExit('Its log is empty.')
+  const [before, earlier] = starts.slice(0, -1).toReversed()
+  const end = endOf(latest)
+  if (end) return described(end, before !== undefined && isSameFailure(end, endOf(before)))
+  const last = before && endOf(before)
+  // In a crash loop the latest start has often not yet come to the line at which the others failed.
+  if (last && earlier && isSameFailure(last, endOf(earlier)) && latest.length <= last.at)
+    return described(last, true)
+  return described(troubleIn(latest) ?? { cause: 'noEnd', line: '' }, false)
+}
+
+/** `why` is a sentence. */
+export function unknownExit(why: string): LastStart {
+  const { text, remedy } = exitCauses.unknown
+  return { cause: 'unknown', line: '', remedy, repeated: false, text: `${text} ${why}` }
+}
+
+/** Returns true if etcd ended by itself or was killed. */
+export const hasFailed = ({ cause }: Pick<LastStart, 'cause'>): boolean =>
+  !['stopped', 'noEnd', 'unknown', 'otherCluster', 'dataLocked'].includes(cause)
+
+/** Returns the lines of the latest start. */
+export const latestLines = (log: string): readonly string[] => startsIn(log).at(-1) ?? []
+
+type Found = Pick<LastStart, 'cause' | 'line'>
+
+function described({ cause, line: whole }: Found, repeated: boolean): LastStart {
+  const { text, remedy } = exitCauses[cause]
+  const line = oneLine(whole, 300)
+  return { cause, line, remedy, repeated, text: line === '' ? text : `${text} Its log says "${line}".` }
+}
+
+const isSameFailure = (one: Found, other: Found | undefined): boolean =>
+  hasFailed(one) && one.cause === other?.cause
+
+/** etcd logs this once at each start, at the level `info`. */
+const banner = /["\t]Running: |etcdmain: etcd Version: /
+const systemdStart = /^Start(?:ing|ed) (?!requested)/
+/** etcd prints this before it has a logger. */
+const badFlag = /^flag provided but not defined|^invalid (?:boolean )?value .* for /
+const logged = /^\{"level":|^\d{4}-\d\d-\d\d[T ]/
+
+const stop =
+  /received signal; shutting down|received \w+ signal, shutting down|^Stopping .*\.\.\.$|^quorate: .*ExitCode=143/
+
+const failures = [
+  /^\{"level":"(?:fatal|panic)"|^\S+\t(?:fatal|panic)\t|^[\d-]+ [\d:.]+ C \| |^(?:panic|fatal error): /,
+  // etcd logs these as warnings, and exits.
+  /failed to verify flags|error verifying flags|"msg":"failed to start"|permanently removed from the cluster/,
+  badFlag,
+  /: (?:Main process exited, code=(?:killed|dumped|exited, status=[1-9])|Failed (?:to (?:locate|execute|load environment)|at step) )/,
+  /killed by the OOM killer|^quorate: .*(?:OOMKilled=true|ExitCode=[1-9])|^exec .*: exec format error|etcd: (?:command )?not found/,
+]
+
+const isFailure = (line: string): boolean => failures.some((pattern) => pattern.test(line))
+
+/** Splits a log into the lines of each start. */
+function startsIn(log: string): readonly (readonly string[])[] {
+  // multilog puts a time before each line.
+  const lines = log.split('\n').map((line) => line.slice(0, 2000).replace(/^@[0-9a-f]{24} /, ''))
+  const isQuiet = !lines.some((line) => banner.test(line))
+  const starts: string[][] = []
+  let [hasEnded, hasExited, hasBanner] = [false, false, false]
+  for (const line of lines.filter((each) => each.trim() !== '')) {
+    const begins = banner.test(line)
+      ? hasBanner || hasEnded
+      : badFlag.test(line) ||
+        (hasEnded && systemdStart.test(line)) ||
+        (isQuiet && hasExited && logged.test(line))
+    if (begins || starts.length === 0) {
+      starts.push([])
+      hasEnded = hasExited = hasBanner = false
+    }
+    starts.at(-1)?.push(line)
+    hasBanner ||= banner.test(line)
+    hasEnded ||= stop.test(line) || isFailure(line)
+    // etcd goes on logging while a panic unwinds, and after it has learnt of its removal.
+    hasExited ||= isFailure(line) && !/"level":"panic"|permanently removed/.test(line)
+  }
+  return starts
+}
+
+/** Finds the first line that ends a start. Later ones are its consequences. */
+function endOf(lines: readonly string[]): (Found & { readonly at: number }) | undefined {
+  const at = lines.findIndex((line) => stop.test(line) || isFailure(line))
+  const [first, ...after] = at === -1 ? [] : lines.slice(at)
+  if (first === undefined) return undefined
+  if (stop.test(first)) return { cause: 'stopped', line: '', at }
+  const line = messageIn(first)
+  const cause = causeIn(line)
+  const memory = cause === 'killed' ? after.find((each) => causeIn(each) === 'outOfMemory') : undefined
+  if (memory !== undefined) return { cause: 'outOfMemory', line: messageIn(memory), at }
+  // A database file that is cut off or overwritten crashes the code that reads its pages.
+  const inDatabase = after.slice(0, 8).some((each) => each.startsWith('go.etcd.io/bbolt'))
+  return { cause: cause === 'panic' && inDatabase ? 'damagedDatabase' : cause, line, at }
+}
+
+/** Finds what keeps a running etcd from serving. */
+function troubleIn(lines: readonly string[]): Found | undefined {
+  const last = lines.at(-1) ?? ''
+  if (/db file is flocked by another process|holds the file lock/.test(last))
+    return { cause: 'dataLocked', line: messageIn(last) }
+  const mismatch = lines.slice(-20).findLast((line) => line.includes('cluster ID mismatch'))
+  return mismatch === undefined ? undefined : { cause: 'otherCluster', line: messageIn(mismatch) }
+}
+
+/** Returns the message and the error of a line. The line may be cut off, so it is not parsed as JSON. */
+export function messageIn(line: string): string {
+  const field = (name: string) =>
+    new RegExp(`"${name}": ?"((?:[^"\\\\]|\\\\.)*)`).exec(line)?.[1]?.replace(/\\(["\\])/g, '$1')
+  const message = field('msg') ?? /^\S+\t[a-z]+\t\S+\t([^\t]*)/.exec(line)?.[1]
+  // "discovery failed" is etcd's heading for every error of a start, with or without discovery.
+  const parts = [message === 'discovery failed' ? undefined : message, field('error')].filter(Boolean)
+  const text = parts.join(': ') || line.replace(/^[\d-]+ [\d:.]+ [A-Z] \| |^quorate: /, '')
+  return text.replace(/\p{Cc}/gu, ' ')
+}
