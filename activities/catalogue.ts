@@ -10,6 +10,7 @@ import { backupPrune } from './backup/prune.ts'
 import { binaryCheck } from './binary/check.ts'
 import { downgradeCheck } from './binary/downgrade-check.ts'
 import { logRenew } from './binary/log-renew.ts'
+import { binaryMatch } from './binary/match.ts'
 import { binaryStage } from './binary/stage.ts'
 import { binaryRestore, binarySwitch } from './binary/switch.ts'
 import { upgradeCheck } from './binary/upgrade-check.ts'
@@ -137,6 +138,7 @@ const all: readonly Action[] = [
   ...[
     binaryStage,
     binarySwitch,
+    binaryMatch,
     binaryRestore,
     binaryCheck,
     upgradeCheck,

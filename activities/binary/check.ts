@@ -8,7 +8,8 @@ import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { replacements } from './known-flags.ts'
 import { etcdProgram } from './programs.ts'
 import { type RefusedSetting, refusedSettings, type Setting } from './refused-settings.ts'
-import { versionDirectory } from './stage.ts'
+import { versionDirectory } from './can-stage.ts'
+import { canSwitch } from './switch.ts'
 
 export const binaryCheck = defineAction({
   name: 'etcd.binary.check',
@@ -55,18 +56,20 @@ export async function settingsCheck(
   const directory = versionDirectory(cluster, host, version)
   const remote = context.host(host)
   const staged = await etcdProgram(remote, directory)
-  const [settings, logs] = await Promise.all([
+  const [settings, elsewhere, switchable] = await Promise.all([
     settingsOf(remote, layoutOn(cluster, host)),
     logsElsewhere(context, cluster, [host]),
+    canSwitch(context, cluster, host, version),
   ])
-  if (staged?.version !== version) return { staged: false, settings, problems: logs, warnings: [] }
+  const obstacles = [...elsewhere, ...(switchable.is === 'yes' ? [] : [switchable.why])]
+  if (staged?.version !== version) return { staged: false, settings, problems: obstacles, warnings: [] }
   const refused = await refusedSettings(remote, `${directory}/etcd`, settings)
   const instead = await insteadOf(remote, `${directory}/etcd`, refused)
   return {
     staged: true,
     settings,
     problems: [
-      ...logs,
+      ...obstacles,
       ...refused
         .filter(({ ignored }) => !ignored)
         .map(

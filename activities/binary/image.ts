@@ -1,24 +1,9 @@
 import type { ActionContext } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
-import { RefusedError } from '../common/failure.ts'
-import type { RemoteHost } from '../host/ssh/remote-host.ts'
-
-/** Returns the version in the tag of an image, such as 3.5.21 for `registry.k8s.io/etcd:3.5.21-0`. */
-export function versionOfImage(image: string): string {
-  const [, version] = tag.exec(withoutDigest(image)) ?? []
-  if (version !== undefined) return version
-  throw new RefusedError(`${image} names no version of etcd. Give the image a tag such as 3.6.16-0.`)
-}
-
-/** Returns the image of another version: the same tag with other digits. */
-export function imageOfVersion(image: string, version: string): string {
-  versionOfImage(image)
-  return withoutDigest(image).replace(tag, (found, digits: string) => found.replace(digits, version))
-}
-
-const withoutDigest = (image: string): string => image.replace(/@.*$/, '')
-
-const tag = /:v?(\d+\.\d+\.\d+)[^/:]*$/
+import { ActionError } from '../common/failure.ts'
+import { withLocalPrograms } from '../host/files/local-path.ts'
+import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
+import { type HeldImage, isPinned, storedName, versionOfImage } from './image-name.ts'
 
 interface Needed {
   readonly host: RemoteHost
@@ -27,14 +12,24 @@ interface Needed {
 
 /** Makes sure that the container runtime of a host has an image. Pulls it if necessary. */
 export async function bringImage(context: ActionContext, { host, image }: Needed): Promise<void> {
-  const there = await host.exec({ reads: true, argv: script('has "$image"', image), privileged: true })
+  const there = await host.exec({ reads: true, argv: script('has', image), privileged: true })
   if (there.code === 0) return
   context.progress({ text: `${host.name}: ${image}` })
-  const { signal } = context
-  await host.job(
-    jobKey(context, `image-${versionOfImage(image)}`),
-    { argv: script(pullScript, image) },
-    { signal },
+  const key = jobKey(context, `${isPinned(image) ? 'pinned' : 'image'}-${versionOfImage(image)}`)
+  await host.job(key, { argv: script(pullScript, image) }, { signal: context.signal })
+}
+
+/** Returns the images of a host that have a version in their name. Throws `ActionError` if they cannot be listed. */
+export async function heldImages(host: RemoteHost, version: string): Promise<readonly HeldImage[]> {
+  const argv = ['sh', '-c', `${runtimeFunctions}${listScript}`, 'images', '', '', version]
+  const exited = await host.exec({ reads: true, argv, privileged: true })
+  if (exited.code !== 0)
+    throw new ActionError(`The container images on ${host.name} could not be listed: ${whyFailed(exited)}.`)
+  return [...exited.stdout.matchAll(/^([\w./:@-]+) (sha256:[0-9a-f]{64})?/gm)].map(
+    ([, name = '', digest]) => ({
+      name,
+      digest,
+    }),
   )
 }
 
@@ -55,44 +50,66 @@ export async function programsFromImage(
   return stdout.trim() === 'copied'
 }
 
-const script = (text: string, ...words: readonly string[]) => [
+const script = (text: string, image: string, ...words: readonly string[]) => [
   ...['sh', '-c', `${runtimeFunctions}${text}`, 'image'],
-  ...words,
+  ...[image, storedName(image), ...words],
 ]
 
 /**
- * Shell functions for whatever container runtime a host has. containerd keeps the images of a kubelet in the namespace
- * k8s.io. crictl comes first for a pull, because it uses the mirrors and passwords that the kubelet uses.
+ * Shell functions for whatever container runtime a host has. The first arguments are an image as a manifest names it, and as
+ * containerd does. containerd keeps the images of a kubelet in the namespace k8s.io. crictl comes first for a pull, because
+ * it uses the mirrors and passwords that the kubelet uses.
  * Source: containerd, docs/cri/crictl.md and `ctr images --help`.
  */
-const runtimeFunctions = String.raw`
-image=$1
+const runtimeFunctions = String.raw`${withLocalPrograms}
+image=$1 stored=$2
+shift 2
 fail() { echo "$1" >&2; exit 91; }
 with() { command -v "$1" >/dev/null 2>&1; }
 contained() { with ctr && [ -S /run/containerd/containerd.sock ]; }
+images() { ctr --namespace k8s.io images "$@"; }
 has() {
-  if contained; then ctr --namespace k8s.io images ls --quiet "name==$1" | grep -q .
-  elif with crictl; then [ -n "$(crictl images --quiet "$1" 2>/dev/null)" ]
-  elif with podman; then podman image exists "$1"
-  else docker image inspect "$1" >/dev/null 2>&1; fi
+  if contained; then images ls --quiet | grep -qxF -e "$stored"
+  elif with crictl; then crictl inspecti "$image" >/dev/null 2>&1
+  elif with podman; then podman image exists "$image"
+  else docker image inspect "$image" >/dev/null 2>&1; fi
 }
 `
 
+/** Argument: a version. Prints a line `NAME DIGEST` for each image. */
+const listScript = String.raw`
+format='{{.Repository}}:{{.Tag}} {{.Digest}}'
+if contained; then all=$(images ls) && all=$(printf '%s\n' "$all" | awk '{ print $1, $3 }')
+elif with crictl; then all=$(crictl images --digests --no-trunc) && all=$(printf '%s\n' "$all" | awk '{ print $1 ":" $2, $3 }')
+elif with podman; then all=$(podman images --digests --format "$format")
+elif with docker; then all=$(docker images --digests --format "$format")
+else fail 'there is no ctr, crictl, podman or docker. Install the one for the container runtime of the kubelet'
+fi || exit 1
+printf '%s\n' "$all" | grep -F -e "$1"
+exit 0
+`
+
+/** The kubelet finds a pinned image only under its digest. One that was imported has only its tag, and gets that name too. */
 const pullScript = String.raw`
 pull() {
-  if with crictl; then crictl pull "$1"
+  if with crictl; then crictl pull "$image"
   elif contained; then
-    if [ -d /etc/containerd/certs.d ]; then ctr --namespace k8s.io images pull --hosts-dir /etc/containerd/certs.d "$1"
-    else ctr --namespace k8s.io images pull "$1"; fi
-  elif with podman; then podman pull "$1"
-  else docker pull "$1"; fi
+    if [ -d /etc/containerd/certs.d ]; then images pull --hosts-dir /etc/containerd/certs.d "$stored"
+    else images pull "$stored"; fi
+  elif with podman; then podman pull "$image"
+  else docker pull "$image"; fi
 }
-said=$(pull "$image" 2>&1 </dev/null) && exit 0
-has "$image" || fail "this host has no image $image, and cannot pull it: $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300). Load it there, for example with: ctr --namespace k8s.io images import FILE"
+if contained; then
+  same=$(images ls | awk -v digest="${'$'}{stored##*@}" '$3 == digest { print $1; exit }')
+  [ -z "$same" ] || { images tag "$same" "$stored" >/dev/null && exit 0; }
+fi
+said=$(pull 2>&1 </dev/null) && exit 0
+has || fail "this host has no image $image, and cannot pull it: $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300). Load it there, for example with: ctr --namespace k8s.io images import FILE"
 `
 
+/** Arguments: the directory, and `all` or `some`. */
 const copyScript = String.raw`
-to=$2 half=$2.half
+to=$1 half=$1.half
 rm -rf "$half" && mkdir -p "$half" || exit 1
 chmod 0755 "$half"
 take() {
@@ -108,8 +125,8 @@ take() {
 copied=no
 if contained; then
   root=$(mktemp -d) || exit 1
-  ctr --namespace k8s.io images mount "$image" "$root" >/dev/null && take "$root" && copied=yes
-  ctr --namespace k8s.io images unmount --rm "$root" >/dev/null
+  images mount "$stored" "$root" >/dev/null && take "$root" && copied=yes
+  images unmount --rm "$root" >/dev/null
   rmdir "$root"
 elif with podman; then
   root=$(podman image mount "$image") && take "$root" && copied=yes
@@ -121,7 +138,7 @@ elif with docker; then
   rm -rf "$half/root"
 fi
 [ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
-if [ "$3" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
+if [ "$2" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
 rm -rf "$to"
 mv "$half" "$to" && echo copied
 `

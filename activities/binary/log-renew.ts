@@ -5,6 +5,7 @@ import type { EtcdEndpoint } from '../etcd/client/cluster.ts'
 import { readSettings } from '../etcd/config/settings-on-host.ts'
 import { EtcdError } from '../etcd/client/errors.ts'
 import { inspectCluster } from '../etcd/look/inspect.ts'
+import { no, yes } from '../common/answer.ts'
 import { ActionError, RefusedError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { until } from '../common/until.ts'
@@ -23,14 +24,28 @@ export const logRenew = defineAction({
   }),
   example: { cluster: 'demo' },
   timeoutMs: 60 * 60_000,
+  preconditions: [
+    {
+      name: 'leader-takes-entries',
+      requires: 'The cluster has a leader on a host of the inventory, and no alarm.',
+      inputs: ['cluster'],
+      check: async ({ cluster }, context) => {
+        const leader = await leaderOf(context, clusterNamed(context.inventory, cluster))
+        return 'why' in leader ? no(leader.why) : yes
+      },
+    },
+  ],
+  probe: async ({ cluster: name }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const needing = await stillOld(context, cluster, await allSettings(context, cluster))
+    return needing.length === 0 ? { entries: 0, members: [] } : undefined
+  },
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const all = await Promise.all(
-      Object.entries(cluster.members).map(([member, host]) => settingsOf(context, cluster, member, host)),
-    )
+    const all = await allSettings(context, cluster)
     const needing = await stillOld(context, cluster, all)
-    if (needing.length === 0) return { entries: 0, members: [] }
-    const endpoint = await leaderOf(context, cluster)
+    const leader = await leaderOf(context, cluster)
+    if ('why' in leader) throw new RefusedError(leader.why, { precondition: 'leader-takes-entries' })
     const most = Math.max(...all.map(({ snapshotCount }) => snapshotCount)) + 2 * perRound
     let entries = 0
     for (let left = needing; left.length > 0; left = await stillOld(context, cluster, left)) {
@@ -44,7 +59,7 @@ export const logRenew = defineAction({
         total: most,
         unit: 'entries',
       })
-      await addEntries(endpoint, context.signal)
+      await addEntries(leader.value, context.signal)
       entries += perRound
     }
     return { entries, members: needing.map(({ member }) => member) }
@@ -61,6 +76,11 @@ interface Seat {
   /** Number of log entries between two raft snapshots. */
   readonly snapshotCount: number
 }
+
+const allSettings = (context: ActionContext, cluster: Cluster): Promise<readonly Seat[]> =>
+  Promise.all(
+    Object.entries(cluster.members).map(([member, host]) => settingsOf(context, cluster, member, host)),
+  )
 
 async function settingsOf(
   context: ActionContext,
@@ -82,13 +102,16 @@ async function stillOld(
   return seats.filter((_seat, index) => old[index])
 }
 
-async function leaderOf(context: ActionContext, cluster: Cluster): Promise<EtcdEndpoint> {
+async function leaderOf(
+  context: ActionContext,
+  cluster: Cluster,
+): Promise<{ readonly value: EtcdEndpoint } | { readonly why: string }> {
   const etcd = context.cluster(cluster.name)
   const seen = await inspectCluster(cluster, etcd, { hash: false, signal: context.signal })
   const host = seen.byName[seen.leader]?.host
   if (host === undefined || host === '' || seen.alarms.length > 0)
-    throw new RefusedError(`${cluster.name} is not healthy: ${seen.problems.join(' ')}`)
-  return etcd.endpoint(host)
+    return { why: `${cluster.name} is not healthy: ${seen.problems.join(' ')}` }
+  return { value: etcd.endpoint(host) }
 }
 
 /** Adds `perRound` entries to the log. Ignores errors of etcd, because the next round adds the missing entries. */

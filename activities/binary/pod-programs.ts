@@ -1,17 +1,16 @@
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import { layoutOn } from '../common/look-up.ts'
-import { RefusedError } from '../common/failure.ts'
+import { ActionError } from '../common/failure.ts'
 import type { CommandObserver, CommandSent } from '../host/ssh/hosts.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
-import { versionOfImage } from './image.ts'
-import { anyImage, lookAt } from './pod-image.ts'
+import { presentImage } from './pod-image.ts'
 import { stageOn } from './stage.ts'
 
 /**
  * A host with static pods has no programs of etcd outside of its containers, and much of what a run does needs them. So
  * they are brought to the work directory before the first command that names them. `binDir` is then a link to the version
- * of the manifest. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
+ * of `presentImage`. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
  * another address than that of the inventory.
  */
 export function bringingPrograms(
@@ -52,16 +51,14 @@ function inTurn(host: string, work: () => Promise<void>): Promise<void> {
 
 async function bring(context: ActionContext, cluster: Cluster, name: string): Promise<void> {
   const { binDir, versionsDir = '' } = layoutOn(cluster, name)
-  const own = await lookAt(context, cluster, name)
-  const image = own.image ?? (await anyImage(context, cluster))
-  const version = versionOfImage(image)
+  const { image, version, link } = await presentImage(context, cluster, name)
   const directory = `${versionsDir}/${version}`
-  if (own.link === directory) return
+  if (link === directory) return
   await stageOn(context, { cluster, host: name, version, image })
   const argv = ['sh', '-c', linkScript, 'link', directory, binDir]
   const linked = await context.host(name).exec({ argv, privileged: true })
   if (linked.code !== 0)
-    throw new RefusedError(`${binDir} on ${name} could not be linked to ${directory}: ${whyFailed(linked)}.`)
+    throw new ActionError(`${binDir} on ${name} could not be linked to ${directory}: ${whyFailed(linked)}.`)
 }
 
 /** Arguments: the version's directory, binDir. */

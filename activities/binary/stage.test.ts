@@ -53,7 +53,7 @@ beforeEach(() => {
 /** Returns the path of a program of a version on the host. */
 const there = (program = '', version = programs.version) => join(root, 'versions', version, program)
 /** Returns the temporary path of a program while a run uploads it. */
-const half = (run: string, program: string) => join(`${there()}.quorate-${run}`, program)
+const half = (run: string, program: string) => join(`${there()}.quorate-${run}-h1`, program)
 const stage = (version = programs.version, acting = {}) => lab.act('etcd.binary.stage', { version }, acting)
 const digest = (file: string) => createHash('sha256').update(readFileSync(file)).digest('hex')
 const refused = (message: RegExp) => ({

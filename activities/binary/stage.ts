@@ -5,16 +5,23 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { waitForAll } from '../common/on-every-host.ts'
 import { ActionError, RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
-import { clusterNamed, layoutOn } from '../common/look-up.ts'
+import { clusterNamed } from '../common/look-up.ts'
+import { allOf } from '../common/answer.ts'
+import { plainName } from '../host/files/shell-functions.ts'
 import {
-  localPrograms,
-  programNames,
-  type Programs,
-  remotePrograms,
-  type StagedPrograms,
-} from './programs.ts'
+  canStage,
+  isPod,
+  type Source,
+  sourceOf,
+  type Staging,
+  versionDirectory,
+  whyNoSource,
+  whyUnusable,
+} from './can-stage.ts'
 import { bringImage, programsFromImage } from './image.ts'
-import { imageOn } from './pod-image.ts'
+import { isPinned } from './image-name.ts'
+import { imageOn, presentImage } from './pod-image.ts'
+import { type Programs, remotePrograms } from './programs.ts'
 import { uploadFile } from './upload.ts'
 
 export const binaryStage = defineAction({
@@ -38,13 +45,27 @@ export const binaryStage = defineAction({
   }),
   example: { cluster: 'demo', version: '3.6.16', hosts: ['host-1'] },
   timeoutMs: 30 * 60_000,
+  preconditions: [
+    {
+      name: 'programs-obtainable',
+      requires:
+        "Each host has a versionsDir. The version is there and equals the worker's, or the worker has it and the host has room for it, or it comes from an image.",
+      inputs: ['cluster', 'version', 'hosts'],
+      check: async ({ cluster: name, version, hosts }, context) => {
+        const cluster = clusterNamed(context.inventory, name)
+        const source = await sourceOf(cluster, version)
+        const each = (host: string) =>
+          canStage(context, { cluster, host, version, ...(source && { source }) })
+        return allOf(await waitForAll(hostsFor(cluster, hosts).map(each)))
+      },
+    },
+  ],
   run: async ({ cluster: name, version, hosts }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const source = await sourceOf(cluster, version)
-    const where = hosts.length > 0 ? hosts : Object.values(cluster.members)
     const staged = await waitForAll(
-      where.map(async (host) => {
-        const image = await imageOn(context, cluster, host, version)
+      hostsFor(cluster, hosts).map(async (host) => {
+        const image = isPod(cluster, host) ? await bringImageOf(context, cluster, host, version) : undefined
         return stageOn(context, {
           cluster,
           host,
@@ -54,48 +75,30 @@ export const binaryStage = defineAction({
         })
       }),
     )
-    const [first] = staged
-    if (!first) throw new RefusedError(`${name} has no host to bring etcd ${version} to.`)
     return {
       version,
       sha256: Object.fromEntries(
-        Object.entries(first.programs).map(([program, { sha256 }]) => [program, sha256]),
+        Object.entries(staged[0]?.programs ?? {}).map(([program, { sha256 }]) => [program, sha256]),
       ),
       uploadedTo: staged.filter(({ uploaded }) => uploaded).map(({ host }) => host),
     }
   },
 })
 
-/** Returns the directory for the programs of a version. Throws `RefusedError` if the host has no `versionsDir`. */
-export function versionDirectory(cluster: Cluster, host: string, version: string): string {
-  const { versionsDir, binDir } = layoutOn(cluster, host)
-  if (versionsDir !== undefined) return `${versionsDir}/${version}`
-  throw new RefusedError(
-    `The inventory has no versionsDir for ${host}. Set it under \`etcd\`: a directory with one subdirectory for each version, one of which ${binDir} links to.`,
+const hostsFor = ({ members }: Cluster, hosts: readonly string[]): readonly string[] =>
+  hosts.length > 0 ? hosts : Object.values(members)
+
+/** Brings the image of a version to a host, and returns its name. Its digest is known only once the host has it. */
+async function bringImageOf(context: ActionContext, cluster: Cluster, host: string, version: string) {
+  const { image: present } = await presentImage(context, cluster, host)
+  const image = await imageOn(context, { host, present, version })
+  if (!isPinned(present) || isPinned(image)) return image
+  await bringImage(context, { host: context.host(host), image })
+  const pinned = await imageOn(context, { host, present, version })
+  if (isPinned(pinned)) return pinned
+  throw new ActionError(
+    `The manifest on ${host} pins its image by a digest, and the container runtime there knows none for ${image}. Pull that image from a registry, or remove the digest from the manifest.`,
   )
-}
-
-interface Source {
-  /** On the worker's machine. */
-  readonly directory: string
-  readonly programs: Programs
-}
-
-async function sourceOf({ binaries }: Cluster, version: string): Promise<Source | undefined> {
-  if (binaries === undefined) return undefined
-  const directory = join(binaries, version)
-  const programs = await localPrograms(directory)
-  return programs && { directory, programs }
-}
-
-interface Staging {
-  readonly cluster: Cluster
-  readonly host: string
-  readonly version: string
-  /** Missing if the worker's machine does not have the version. */
-  readonly source?: Source
-  /** The image of this version, for a static pod. */
-  readonly image?: string
 }
 
 interface Staged {
@@ -105,15 +108,15 @@ interface Staged {
 }
 
 /** Copies the programs of a version to a host. For a static pod, the host gets the image too. */
-export async function stageOn(context: ActionContext, staging: Staging): Promise<Staged> {
-  const { cluster, host, version, image, source = await sourceOf(cluster, version) } = staging
+export async function stageOn(context: ActionContext, asked: Staging): Promise<Staged> {
+  const { cluster, host, version, image, source = await sourceOf(cluster, version) } = asked
+  const staging = { ...asked, ...(source && { source }) }
   const directory = versionDirectory(cluster, host, version)
   const remote = context.host(host)
   if (image !== undefined) await bringImage(context, { host: remote, image })
   const there = await remotePrograms(remote, directory)
   if (there) {
-    if (image === undefined) refuseOther(staging, directory, there.programs)
-    refuseNotRunning(staging, directory, there)
+    refuseFor(whyUnusable(staging, directory, there))
     return { host, programs: there.programs, uploaded: false }
   }
   if (image !== undefined) {
@@ -125,46 +128,17 @@ export async function stageOn(context: ActionContext, staging: Staging): Promise
     })
     if (copied) return stageOn(context, staging)
   }
-  if (!source) throw new RefusedError(whyMissing(staging, directory))
-  refuseIncomplete(source)
-  await upload(context, staging, source, directory)
+  refuseFor(whyNoSource(staging, directory))
+  if (source) await upload(context, staging, source, directory)
   const after = await remotePrograms(remote, directory)
   if (!after) throw new ActionError(`${directory} on ${host} was written, but has no etcd.`)
-  refuseOther(staging, directory, after.programs)
+  refuseFor(whyUnusable(staging, directory, after))
   return { host, programs: after.programs, uploaded: true }
 }
 
-function refuseOther({ host, source }: Staging, directory: string, there: Programs): void {
-  if (!source) return
-  const other = programNames.find(
-    (name) => source.programs[name] !== undefined && source.programs[name].sha256 !== there[name]?.sha256,
-  )
-  if (other === undefined) return
-  throw new RefusedError(
-    `${directory}/${other} on ${host} is not the one in ${source.directory} (SHA-256 ${there[other]?.sha256 ?? 'none: it is missing'} there, ${source.programs[other]?.sha256} here). Find out which is right, and remove the other.`,
-  )
-}
-
-function refuseNotRunning({ host, version }: Staging, directory: string, there: StagedPrograms): void {
-  if (there.version === version) return
-  const why =
-    there.version === undefined
-      ? `does not run there: ${there.whyNot ?? ''}. Check that it is built for this platform.`
-      : `says that it is ${there.version}, not ${version}.`
-  throw new RefusedError(`${directory}/etcd on ${host} ${why}`)
-}
-
-function whyMissing({ cluster, host, version }: Staging, directory: string): string {
-  const here =
-    cluster.binaries === undefined
-      ? `the inventory has no \`binaries\` directory for ${cluster.name} to upload it from`
-      : `${join(cluster.binaries, version)} is not on the worker's machine either`
-  return `${host} has no etcd ${version} in ${directory}, and ${here}. Put etcd, etcdctl and etcdutl into one of the two.`
-}
-
-function refuseIncomplete({ directory, programs }: Source): void {
-  const missing = (['etcd', 'etcdctl'] as const).filter((name) => programs[name] === undefined)
-  if (missing.length > 0) throw new RefusedError(`${directory} has no ${missing.join(' and no ')}.`)
+/** A program shows only on its host whether it runs there. */
+function refuseFor(why: string | undefined): void {
+  if (why !== undefined) throw new RefusedError(why, { precondition: 'programs-obtainable' })
 }
 
 /** Uploads the programs to a temporary directory of this run, checks them, and renames it to the version's directory. */
@@ -176,7 +150,8 @@ async function upload(
 ): Promise<void> {
   const { host } = staging
   const remote = context.host(host)
-  const part = `${directory}.quorate-${context.run.key}`
+  // Hosts on one machine may share the directory.
+  const part = `${directory}.quorate-${context.run.key}-${plainName(host)}`
   const files = Object.entries(source.programs)
   const total = files.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0)
   let done = 0
@@ -193,20 +168,22 @@ async function upload(
     done += sizeBytes
   }
   const arrived = await remotePrograms(remote, part)
-  if (arrived) {
-    refuseOther(staging, part, arrived.programs)
-    refuseNotRunning(staging, part, arrived)
-  }
+  if (arrived) refuseFor(whyUnusable(staging, part, arrived))
   await remote.job(
-    jobKey(context, `place-${staging.version}`),
+    jobKey(context, `place-${staging.version}-${host}`),
     { argv: ['sh', '-c', placeScript, 'place', part, directory] },
     { signal: context.signal },
   )
 }
 
-/** Arguments: temporary directory, final directory. Does nothing if an earlier try moved it. */
+/**
+ * Arguments: temporary directory, final directory. An earlier try may have filled the final one, or another host on the same
+ * machine may do so at any moment. A plain `mv` would then move into it; -T (GNU, busybox) fails instead.
+ */
 const placeScript = String.raw`
-[ -e "$2/etcd" ] && [ ! -e "$1" ] && exit 0
+[ ! -e "$1" ] || chmod 0755 "$1" || exit 1
+mv -T "$1" "$2" 2>/dev/null && exit 0
+[ ! -e "$2/etcd" ] || { rm -rf "$1"; exit 0; }
 [ ! -e "$2" ] || rmdir "$2" || { echo "$2 exists already and is not empty" >&2; exit 80; }
-chmod 0755 "$1" && mv "$1" "$2"
+mv "$1" "$2"
 `

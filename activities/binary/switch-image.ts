@@ -1,27 +1,47 @@
+import { dirname } from 'node:path/posix'
+import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
+import { type Answer, no } from '../common/answer.ts'
 import { ActionError } from '../common/failure.ts'
+import { compareVersions } from '../etcd/client/versions.ts'
 import { readConfig } from '../etcd/config/config-file.ts'
+import { keptManifest } from '../etcd/config/manifest-place.ts'
 import { type Place, restoreManifest, writeManifest } from '../etcd/config/manifest-write.ts'
 import { imageIn, withImage } from '../etcd/config/pod-edit.ts'
-import { imageOfVersion, versionOfImage } from './image.ts'
+import type { RemoteHost } from '../host/ssh/remote-host.ts'
+import { versionOfImage, whyNoVersion } from './image-name.ts'
+import { imageOn } from './pod-image.ts'
+import { canWriteIn } from './writable.ts'
+
+/** Answers whether the manifest on a host can get the image of another version. */
+export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, version: string): Promise<Answer> {
+  const { path } = layout.config
+  const text = await readConfig(host, layout)
+  if (text === undefined) return no(`There is no manifest ${path} on ${host.name}.`)
+  const image = imageIn(text)
+  if (versionOfImage(image) === undefined) return no(whyNoVersion(image))
+  // Source: etcd, CHANGELOG-3.5.md, v3.5.11.
+  if (compareVersions(version, '3.5.11') < 0 && /^\s*path: *["']?\/(livez|readyz)/m.test(text))
+    return no(
+      `The probes in ${path} on ${host.name} ask /livez or /readyz, which etcd has only since 3.5.11, so the kubelet would kill etcd ${version} again and again. Choose a later patch.`,
+    )
+  return canWriteIn(host, { directories: [dirname(keptManifest(path))], what: 'the new manifest' })
+}
 
 /** Writes the image of a version into the manifest from which etcd starts next. Returns the version before. */
 export async function switchImage(context: ActionContext, place: Place, version: string): Promise<string> {
-  const text = await manifestOn(context, place)
-  const image = imageIn(text)
-  const changed = withImage(text, imageOfVersion(image, version))
+  const { host, layout } = place
+  const text = await readConfig(context.host(host), layout)
+  if (text === undefined) throw new ActionError(`The manifest ${layout.config.path} on ${host} is gone.`)
+  const present = imageIn(text)
+  const changed = withImage(text, await imageOn(context, { host, present, version }))
   await writeManifest(context, place, { text: changed, before: text, of: 'image' })
-  return versionOfImage(image)
+  return versionOfImage(present) ?? ''
 }
 
-/** Restores the manifest as it was before `switchImage`. Returns its version. */
+/** Restores the manifest as it was before `switchImage`. Returns its version, or "" if it names none. */
 export async function restoreImage(context: ActionContext, place: Place): Promise<string> {
   await restoreManifest(context, place, 'image')
-  return versionOfImage(imageIn(await manifestOn(context, place)))
-}
-
-async function manifestOn(context: ActionContext, { host, layout }: Place): Promise<string> {
-  const text = await readConfig(context.host(host), layout)
-  if (text !== undefined) return text
-  throw new ActionError(`There is no manifest ${layout.config.path} on ${host}.`)
+  const text = await readConfig(context.host(place.host), place.layout)
+  return text === undefined ? '' : (versionOfImage(imageIn(text)) ?? '')
 }

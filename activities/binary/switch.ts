@@ -1,12 +1,16 @@
+import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { versionStaged } from '../../dsl/inventory/cluster-model.ts'
-import { defineAction } from '../action/action.ts'
-import { ActionError, RefusedError } from '../common/failure.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../action/action.ts'
+import { type Answer, no, yes } from '../common/answer.ts'
+import { ActionError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { etcdProgram } from './programs.ts'
-import { restoreImage, switchImage } from './switch-image.ts'
-import { versionDirectory } from './stage.ts'
+import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
+import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
+import { canWriteIn } from './writable.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -32,33 +36,75 @@ export const binarySwitch = defineAction({
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.6.16' },
   foresees: ({ host, version }, model) => versionStaged(model, host, version),
+  preconditions: [
+    {
+      name: 'programs-replaceable',
+      requires:
+        'The host has a versionsDir and a writable binDir, or a manifest whose image names a version and whose probes the new one answers.',
+      inputs: ['cluster', 'host', 'version'],
+      check: ({ cluster, host, version }, context) =>
+        canSwitch(context, clusterNamed(context.inventory, cluster), host, version),
+    },
+    {
+      name: 'programs-obtainable',
+      requires: 'The version is staged on the host, and runs there.',
+      inputs: ['cluster', 'host', 'version'],
+      establishedBy: ['etcd.binary.stage', 'etcd.binary.match'],
+      check: async ({ cluster, host, version }, context) => {
+        const directory = versionDirectory(clusterNamed(context.inventory, cluster), host, version)
+        const staged = await etcdProgram(context.host(host), directory)
+        if (staged?.version === version) return yes
+        return no(
+          `${directory} on ${host} has no etcd ${version} that runs${staged?.whyNot ? ` (${staged.whyNot})` : ''}: stage it first.`,
+        )
+      },
+    },
+  ],
   run: async ({ cluster: name, host, version }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, host)
-    const { binDir } = layout
-    const directory = versionDirectory(cluster, host, version)
-    const remote = context.host(host)
-    const isPod = layout.service.manager === 'static-pod'
-    const [staged, present] = await Promise.all([
-      etcdProgram(remote, directory),
-      isPod ? undefined : etcdProgram(remote, binDir),
-    ])
-    if (staged?.version !== version) {
-      throw new RefusedError(
-        `${directory} on ${host} has no etcd ${version} that runs${staged?.whyNot ? ` (${staged.whyNot})` : ''}: stage it first.`,
-      )
-    }
-    if (isPod) return { version, former: await switchImage(context, { host, layout }, version) }
-    const argv = ['sh', '-c', switchScript, 'switch', binDir, directory, context.run.key]
-    await remote.job(jobKey(context), { argv }, { signal: context.signal })
-    const after = await etcdProgram(remote, binDir)
-    if (after?.version !== version)
-      throw new ActionError(
-        `${binDir} on ${host} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
-      )
+    if (isPod(cluster, host))
+      return { version, former: await switchImage(context, { host, layout }, version) }
+    const present = await etcdProgram(context.host(host), layout.binDir)
+    await switchPrograms(context, cluster, host, version)
     return { version, former: present?.version ?? '' }
   },
 })
+
+/** Answers whether a host can be switched to another version, once that is staged. */
+export async function canSwitch(
+  context: ActionContext,
+  cluster: Cluster,
+  host: string,
+  version: string,
+): Promise<Answer> {
+  const layout = layoutOn(cluster, host)
+  const remote = context.host(host)
+  if (layout.versionsDir === undefined) return hasVersionsDir(cluster, host)
+  if (isPod(cluster, host)) return canSwitchImage(remote, layout, version)
+  const { binDir } = layout
+  const { code } = await remote.exec({ reads: true, argv: ['test', '-L', binDir], privileged: true })
+  return canWriteIn(remote, { directories: [code === 0 ? dirname(binDir) : binDir], what: 'a link to etcd' })
+}
+
+/** Makes the binDir of a host provide a staged version. */
+export async function switchPrograms(
+  context: ActionContext,
+  cluster: Cluster,
+  host: string,
+  version: string,
+): Promise<void> {
+  const { binDir } = layoutOn(cluster, host)
+  const remote = context.host(host)
+  const words = [binDir, versionDirectory(cluster, host, version), context.run.key]
+  const argv = ['sh', '-c', switchScript, 'switch', ...words]
+  await remote.job(jobKey(context), { argv }, { signal: context.signal })
+  const after = await etcdProgram(remote, binDir)
+  if (after?.version !== version)
+    throw new ActionError(
+      `${binDir} on ${host} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
+    )
+}
 
 export const binaryRestore = defineAction({
   name: 'etcd.binary.restore',
@@ -67,7 +113,9 @@ export const binaryRestore = defineAction({
   effect: 'change',
   subject: ['host', 'cluster'],
   input: z.strictObject(input),
-  output: z.strictObject({ version: z.string().describe('The version in binDir') }),
+  output: z.strictObject({
+    version: z.string().describe('The version in binDir; "" if there is none that runs'),
+  }),
   example: { cluster: 'demo', host: 'host-1' },
   run: async ({ cluster: name, host }, context) => {
     const layout = layoutOn(clusterNamed(context.inventory, name), host)
@@ -99,8 +147,8 @@ point() {
   rm -f "$1.$mark.new"
   ln -s "$2" "$1.$mark.new" && replace "$1.$mark.new" "$1"
 }
-if [ -L "$bin" ]; then
-  point "$bin" "$version" || { echo "$bin could not be linked to $version" >&2; exit 1; }
+if [ -L "$bin" ] || [ ! -e "$bin" ]; then
+  mkdir -p "$(dirname "$bin")" && point "$bin" "$version" || { echo "$bin could not be linked to $version" >&2; exit 1; }
 else
   for program in etcd etcdctl etcdutl; do
     [ -e "$version/$program" ] || continue

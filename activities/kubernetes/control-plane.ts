@@ -1,11 +1,13 @@
 import { dirname, join } from 'node:path/posix'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
-import { InputError } from '../common/failure.ts'
+import { type Answer, unknown, unlessProblems } from '../common/answer.ts'
+import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { manifestFunctions } from '../etcd/config/manifest-place.ts'
 import { podEnd } from '../etcd/managers/pod-end.ts'
+import { whyFailed } from '../host/ssh/remote-host.ts'
 
 /** The programs of a control plane beside etcd, in the order in which they start. */
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const
@@ -30,18 +32,39 @@ export function manifestFolders(cluster: Cluster): ReadonlyMap<string, string> {
   return new Map([...ofEtcd, ...ofApiServers])
 }
 
-/** Returns the kubelet's folder on a host. Throws `InputError` if the host has nothing to do with the control plane. */
-export function folderOn(
-  { cluster, host }: { readonly cluster: string; readonly host: string },
-  { inventory }: Pick<ActionContext, 'inventory'>,
-): string {
+interface OnHost {
+  readonly cluster: string
+  readonly host: string
+}
+
+/** Returns the kubelet's folder on a host. Throws `RefusedError` if the host has nothing to do with the control plane. */
+export function folderOn({ cluster, host }: OnHost, { inventory }: Pick<ActionContext, 'inventory'>): string {
   const folders = manifestFolders(clusterNamed(inventory, cluster))
   const folder = folders.get(host)
   if (folder === undefined)
-    throw new InputError(
+    throw new RefusedError(
       `${host} has no part of the control plane of ${cluster}: that has ${[...folders.keys()].join(', ')}.`,
+      { precondition: 'control-plane-manageable' },
     )
   return folder
+}
+
+/**
+ * Runs a script of `inFolder` that only reads, and prints a line for each obstacle, such as "the kubelet does not run". Answers
+ * yes if there is none.
+ */
+export async function isManageable(
+  asked: OnHost,
+  context: ActionContext,
+  script: string,
+  words: readonly string[] = [],
+): Promise<Answer> {
+  const argv = inFolder(folderOn(asked, context), script, words)
+  const exited = await context.host(asked.host).exec({ reads: true, argv, privileged: true })
+  if (exited.code !== 0)
+    return unknown(`The control plane on ${asked.host} could not be looked at: ${whyFailed(exited)}.`)
+  const lines = new Set(exited.stdout.split('\n').filter(Boolean))
+  return unlessProblems([...lines].map((line) => `On ${asked.host}, ${line}.`))
 }
 
 /** Returns a command that runs a script with `componentFunctions`. `words` are the arguments that the script sees. */

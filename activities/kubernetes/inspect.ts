@@ -1,7 +1,11 @@
 import { z } from 'zod'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
+import { allOf, type Answer, yes } from '../common/answer.ts'
 import { ActionError, attempt } from '../common/failure.ts'
-import { clusterNamed } from '../common/look-up.ts'
+import { clusterNamed, layoutOn, memberOn } from '../common/look-up.ts'
+import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
+import { podCanStart } from '../etcd/managers/static-pod.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { apiRequest } from './api-request.ts'
 import { components, inFolder, manifestFolders } from './control-plane.ts'
@@ -13,16 +17,33 @@ export const kubernetesInspect = defineAction({
   doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests, on the hosts of a cluster and on those under after.kubeApiserver. Says which run, which a run has stopped, and which API servers are ready. Asks each API server on its own host, with the certificate that kubeadm put there. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
-  input: z.strictObject({ cluster: z.string().describe('The cluster of etcd that the control plane uses') }),
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster of etcd that the control plane uses'),
+    etcd: z
+      .boolean()
+      .default(false)
+      .describe(
+        'It is also an obstacle if the pod of a member cannot be started again, or keeps its data elsewhere than the inventory says',
+      ),
+  }),
   output: controlPlane,
   example: { cluster: 'demo' },
-  run: async ({ cluster: name }, context) => {
-    const folders = [...manifestFolders(clusterNamed(context.inventory, name))]
-    return judgeControlPlane(
-      await Promise.all(folders.map(([host, folder]) => lookAt(context, host, folder))),
-    )
+  run: async ({ cluster: name, etcd }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const folders = [...manifestFolders(cluster)]
+    const hosts = await Promise.all(folders.map(([host, folder]) => lookAt(context, host, folder)))
+    const judged = judgeControlPlane(hosts)
+    const members = hosts.filter(({ host, reachable }) => etcd && reachable && memberOn(cluster, host))
+    const ofEtcd = allOf(await Promise.all(members.map(({ host }) => canRestorePod(context, cluster, host))))
+    return { ...judged, obstacles: [...judged.obstacles, ...(ofEtcd.is === 'yes' ? [] : [ofEtcd.why])] }
   },
 })
+
+async function canRestorePod(context: ActionContext, cluster: Cluster, host: string): Promise<Answer> {
+  const [remote, layout] = [context.host(host), layoutOn(cluster, host)]
+  if (layout.service.manager !== 'static-pod') return yes
+  return allOf(await Promise.all([podKeepsDataInPlace(remote, layout), podCanStart(remote, layout.service)]))
+}
 
 async function lookAt(context: ActionContext, host: string, folder: string): Promise<HostOfControlPlane> {
   const blank = blankHost(host)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
-import { folderOn, inFolder } from './control-plane.ts'
+import { folderOn, inFolder, isManageable } from './control-plane.ts'
 
 export const kubeletRestart = defineAction({
   name: 'kubernetes.kubelet.restart',
@@ -16,12 +16,27 @@ export const kubeletRestart = defineAction({
   output: z.strictObject({ restarted: z.boolean().describe('Always true') }),
   example: { cluster: 'demo', host: 'host-1' },
   timeoutMs: 3 * 60_000,
+  preconditions: [
+    {
+      name: 'control-plane-manageable',
+      requires: 'The host belongs to the control plane, and systemd or OpenRC has a service kubelet there.',
+      inputs: ['cluster', 'host'],
+      check: (asked, context) => isManageable(asked, context, serviceScript),
+    },
+  ],
   run: async (asked, context) => {
     const argv = inFolder(folderOn(asked, context), restartScript)
     await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
     return { restarted: true }
   },
 })
+
+const serviceScript = String.raw`
+if [ -d /run/systemd/system ]; then [ "$(systemctl show --property=LoadState kubelet)" = LoadState=loaded ]
+else rc-service --exists kubelet 2>/dev/null; fi ||
+  echo 'neither systemd nor OpenRC has a service kubelet, so the kubelet cannot be restarted. Give its service that name, or an alias'
+exit 0
+`
 
 const restartScript = String.raw`
 former=$(named kubelet)

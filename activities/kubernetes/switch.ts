@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
-import { components, folderOn, inFolder } from './control-plane.ts'
+import { components, folderOn, inFolder, isManageable } from './control-plane.ts'
 
 const shared = {
   effect: 'change',
@@ -20,6 +20,15 @@ export const kubernetesStop = defineAction({
   title: 'stop parts of the control plane',
   doc: "Stops an API server, controller manager or scheduler that a kubelet runs from a manifest. Takes the manifest out of the kubelet's folder into /etc/kubernetes/quorate, and waits until the program has ended. Ends it itself if the kubelet does not. Neither the kubelet nor a reboot starts it again before kubernetes.start. Does nothing where the program has no manifest.",
   ...shared,
+  preconditions: [
+    {
+      name: 'control-plane-manageable',
+      requires:
+        'The host belongs to the control plane. If it has manifests to take away, their directories are writable.',
+      inputs: ['cluster', 'host', 'components'],
+      check: (asked, context) => isManageable(asked, context, movableFrom('folder'), asked.components),
+    },
+  ],
   output: z.strictObject({ stopped: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
     await runOn(asked, context, stopScript)
@@ -32,6 +41,15 @@ export const kubernetesStart = defineAction({
   title: 'start parts of the control plane',
   doc: "Puts the manifests back that kubernetes.stop has taken away. The kubelet then starts the programs; kubernetes.inspect says when they are ready. If somebody has put another manifest into the kubelet's folder meanwhile, that one stays, and the former one is kept in /etc/kubernetes/quorate.",
   ...shared,
+  preconditions: [
+    {
+      name: 'control-plane-manageable',
+      requires:
+        'The host belongs to the control plane. If it has manifests to put back, their directories are writable.',
+      inputs: ['cluster', 'host', 'components'],
+      check: (asked, context) => isManageable(asked, context, movableFrom('store'), asked.components),
+    },
+  ],
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
     await runOn(asked, context, startScript)
@@ -48,13 +66,25 @@ async function runOn(
   await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
 }
 
+/** Arguments: the components. */
+const movableFrom = (directory: 'folder' | 'store'): string => String.raw`
+for component in "$@"; do
+  [ -n "$(starting "$component" "$${directory}")" ] || continue
+  for place in "$folder" "$store"; do
+    [ -d "$place" ] || place=$(dirname "$place")
+    [ -w "$place" ] || echo "$place is not writable, so the manifests of the control plane cannot be moved. Make it writable"
+  done
+done
+exit 0
+`
+
 /** Arguments: the components. A hidden file is none that the kubelet or `starting` sees. */
 const stopScript = String.raw`
 umask 077
-mkdir -p "$store" || exit 1
 for component in "$@"; do
   starting "$component" "$folder" | while IFS= read -r file; do
     name=$(basename "$file")
+    mkdir -p "$store" || exit 1
     [ ! -f "$store/$name" ] || mv -f "$store/$name" "$store/.$name.former" || exit 1
     mv -f "$file" "$store/$name" || exit 1
   done || exit 1

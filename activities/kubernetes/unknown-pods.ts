@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { ActionError, attempt } from '../common/failure.ts'
+import { hostNamed } from '../common/look-up.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { apiRequest } from './api-request.ts'
 import { folderOn, inFolder } from './control-plane.ts'
@@ -17,6 +18,7 @@ export const kubernetesUnknownPods = defineAction({
     host: z.string().describe('A host with an API server that is ready'),
     pods: z.array(podOnHost).max(mostPods).describe('The pods, from kubernetes.pods'),
     looked: z.array(z.string()).describe('The nodes whose pods are in the list'),
+    lost: z.array(z.string()).default([]).describe('Hosts that are off. Their nodes are left out'),
   }),
   output: z.strictObject({
     pods: z
@@ -30,17 +32,30 @@ export const kubernetesUnknownPods = defineAction({
   run: async (asked, context) => {
     const { pods, looked } = asked
     const answer = await attempt(() => answersOf(asked, context))
-    if ('why' in answer) return { pods: [], nodes: [], why: answer.why }
+    if ('why' in answer)
+      return { pods: [], nodes: [], why: `The other nodes and the unknown pods are not known. ${answer.why}` }
     const lines = answer.value
     const unknown = new Set(lines.flatMap((line) => (line.startsWith('pod ') ? [line.slice(4)] : [])))
-    const nodes = lines.flatMap((line) => (line.startsWith('node ') ? [line.slice(5)] : []))
+    const nodes = lines.flatMap((line) => (line.startsWith('node ') ? [line.split(' ').slice(1)] : []))
+    const known = new Set([...looked, ...namesOfHosts(context, asked)])
     return {
       pods: pods.filter(({ uid }) => unknown.has(uid)).map((pod) => ({ ...pod, advice })),
-      nodes: nodes.filter((node) => !looked.includes(node)),
+      nodes: nodes.filter((names) => !names.some((name) => known.has(name))).map(([name = '']) => name),
       why: '',
     }
   },
 })
+
+/** Returns what tells the node of a lost host: its name or address. A host that is off cannot be asked for its host name. */
+function namesOfHosts(
+  { inventory }: ActionContext,
+  { lost }: { readonly lost: readonly string[] },
+): readonly string[] {
+  return lost.flatMap((host) => [
+    host,
+    ...(Object.hasOwn(inventory.hosts, host) ? [hostNamed(inventory, host).address] : []),
+  ])
+}
 
 /** Source: kubernetes, `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go. */
 const advice =
@@ -59,16 +74,18 @@ async function answersOf(
     timeoutMs: 9 * 60_000,
   })
   if (exited.code !== 0)
-    throw new ActionError(`The API server on ${host} did not answer: ${whyFailed(exited)}.`)
+    throw new ActionError(`The API server on ${host} could not be asked: ${whyFailed(exited)}.`)
   return exited.stdout.split('\n')
 }
 
 /**
  * Reads lines `UID NAMESPACE NAME`. A pod of the same name may be another one, so the answer must contain the UID. As a table,
- * an answer has only names.
- * Source: Kubernetes documentation, "Kubernetes API Concepts", "Receiving resources as Tables".
+ * an answer is short. A node's name is its first cell, and its address the sixth.
+ * Source: Kubernetes documentation, "Kubernetes API Concepts", "Receiving resources as Tables"; kubernetes 1.36, `printNode` in
+ * pkg/printers/internalversion/printers.go.
  */
 const askScript = `${apiRequest}${String.raw`
+become_administrator </dev/null
 while read -r uid namespace name; do
   answer=$(ask "/api/v1/namespaces/$namespace/pods/$name" --write-out '\n%{http_code}' </dev/null) || exit 1
   case $answer in
@@ -79,6 +96,6 @@ while read -r uid namespace name; do
 done
 nodes=$(ask '/api/v1/nodes?includeObject=None' --fail --header 'Accept: application/json;as=Table;v=v1;g=meta.k8s.io') || exit 1
 printf '%s' "$nodes" | tr -d ' \n' |
-  awk -v RS='[' 'isRow { split($0, part, "\""); print "node", part[2] } { isRow = /"cells":$/ }'
+  awk -v RS='[' 'isRow { split($0, part, "\""); print "node", part[2], part[12] } { isRow = /"cells":$/ }'
 exit 0
 `}`

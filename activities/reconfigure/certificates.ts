@@ -1,7 +1,10 @@
+import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { ownerFunction } from '../host/files/shell-functions.ts'
 import { uploadFile } from '../binary/upload.ts'
+import { canWriteIn } from '../binary/writable.ts'
+import { unlessProblems } from '../common/answer.ts'
 import { settingsAsWritten } from '../etcd/config/settings-on-host.ts'
 import { RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
@@ -36,10 +39,26 @@ export const certificatesStage = defineAction({
   }),
   output,
   example: { ...example, directory: '/secure/pki' },
+  preconditions: [
+    {
+      name: 'certificates-have-places',
+      requires: 'Each new file replaces one that a setting of etcd names, in a writable directory.',
+      inputs: ['cluster', 'host', 'settings', 'directory'],
+      establishedBy: ['inventory.address'],
+      check: async (asked, context) => {
+        const { remote, all } = await place(context, asked)
+        const { files, problems } = await newFiles(asked.directory, asked.host, all)
+        if (problems.length > 0) return unlessProblems(problems)
+        const directories = [...new Set(files.map(({ to }) => dirname(to)))]
+        return canWriteIn(remote, { directories, what: 'new certificates' })
+      },
+    },
+  ],
   run: async ({ cluster, host, settings, directory }, context) => {
     const { remote, all, dataDir } = await place(context, { cluster, host, settings })
     const { files, problems } = await newFiles(directory, host, all)
-    if (problems.length > 0) throw new RefusedError(problems.join(' '))
+    if (problems.length > 0)
+      throw new RefusedError(problems.join(' '), { precondition: 'certificates-have-places' })
     const suffix = stagedSuffix(context.run)
     for (const { from, to, sha256 } of files)
       await uploadFile(remote, { from, to: `${to}${suffix}`, sha256, mode: '0600', signal: context.signal })

@@ -1,6 +1,9 @@
 import { z } from 'zod'
 import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import { defineAction } from '../action/action.ts'
+import { etcdProgram } from '../binary/programs.ts'
+import { refusedSettings } from '../binary/refused-settings.ts'
+import { type Answer, no, unlessProblems } from '../common/answer.ts'
 import { existingOf } from '../etcd/config/certificates.ts'
 import { naming, readConfig, withSettings } from '../etcd/config/config-file.ts'
 import { asChanges } from '../etcd/config/config-plan.ts'
@@ -33,6 +36,17 @@ export const settingsTry = defineAction({
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
   timeoutMs: 120_000,
+  preconditions: [
+    {
+      name: 'etcd-takes-settings',
+      requires:
+        'The host has an etcd in binDir that knows the new flags and can read their values. Only the trial shows whether it starts with them.',
+      inputs: ['cluster', 'host', 'settings'],
+      establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
+      check: ({ cluster, host, settings }, context) =>
+        takesSettings(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host), settings),
+    },
+  ],
   run: async ({ cluster: name, host, settings }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, host)
@@ -57,11 +71,24 @@ export const settingsTry = defineAction({
       const message = lastError(error.said)
       throw new RefusedError(
         `etcd on ${host} does not start with these settings: ${message} ${explainEtcd(message)}`.trim(),
-        { cause: error },
+        { cause: error, precondition: 'etcd-takes-settings' },
       )
     }
   },
 })
+
+async function takesSettings(host: RemoteHost, { binDir }: EtcdLayout, settings: Changes): Promise<Answer> {
+  const program = await etcdProgram(host, binDir)
+  if (program?.version === undefined)
+    return no(
+      `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
+    )
+  const set = Object.entries(settings).flatMap(([flag, value]) => (value === '' ? [] : [{ flag, value }]))
+  const refused = set.length === 0 ? [] : await refusedSettings(host, `${binDir}/etcd`, set)
+  return unlessProblems(
+    refused.map(({ why }) => `etcd on ${host.name} does not start with these settings: ${why}.`),
+  )
+}
 
 /** Returns the changes with the host's paths of all certificates. Staged certificates replace the present ones. */
 async function filesOnHost(

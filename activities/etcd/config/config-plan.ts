@@ -12,6 +12,7 @@ import { tlsSettingsOn } from './certificates.ts'
 import { carriedOver, isTlsPath, type Named } from './model-settings.ts'
 import { type Mounts, mountsOn, pathSeen, refuseUnknownMounts, tlsPathsOnHost } from './mounts.ts'
 import { ownAddresses } from './own-addresses.ts'
+import { withImageOf } from './pod-edit.ts'
 import { runningSettings } from './running-etcd.ts'
 import { serviceSettings } from './service-settings.ts'
 import type { Found, SettingChanges } from '../settings/settings-text.ts'
@@ -130,7 +131,10 @@ interface Start {
  */
 function startingText(own: string | undefined, { name, layout }: Named, model: Model | undefined): Start {
   const { format, path } = layout.config
-  if (own !== undefined) return { text: own }
+  if (own !== undefined)
+    return {
+      text: format === 'manifest' && model && isManifest(model.text) ? withImageOf(own, model.text) : own,
+    }
   if (format !== 'manifest' && model && isManifest(model.text))
     throw new RefusedError(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`)
   if (format !== 'manifest' && path.startsWith(kubeletFolder))

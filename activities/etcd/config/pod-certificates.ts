@@ -1,8 +1,12 @@
+import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { ActionError } from '../../common/failure.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
+import { withLocalPrograms } from '../../host/files/local-path.ts'
+import { textOnHost } from '../../host/look/text-on-host.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { profileOf } from './certificate-profile.ts'
 import { existingOf } from './certificates.ts'
 import { ownAddresses } from './own-addresses.ts'
 
@@ -33,8 +37,8 @@ export async function missingCertificates(
   const there = await existingOf(hostNamed(name), files.map(String))
   if (there.size === files.length) return undefined
   for (const signer of Object.values(cluster.members).filter((host) => host !== name)) {
-    if (await canSign(hostNamed(signer), directory).catch(() => false))
-      return { host: name, directory, signer }
+    const signs = await attempt(() => canSign(hostNamed(signer), directory))
+    if ('value' in signs && signs.value) return { host: name, directory, signer }
   }
   return undefined
 }
@@ -58,7 +62,9 @@ export async function makeCertificates(
       `The IP address of ${name} is unknown: ${address} is none of its own. Correct the address in the inventory.`,
     )
   const node = (await here.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
-  const argv = ['sh', '-c', signScript, 'sign', directory, node, own, address]
+  const theirs = layoutOn(cluster, signer).address
+  const profile = await profileWords(there, directory, [theirs, ...(await ownAddresses(there, theirs))])
+  const argv = ['sh', '-c', signScript, 'sign', directory, node, own, address, ...profile]
   const signed = await there.exec({ argv, prints: 'data', privileged: true, timeoutMs: 60_000 })
   if (signed.code !== 0)
     throw new ActionError(
@@ -75,20 +81,47 @@ export async function makeCertificates(
     )
 }
 
+/**
+ * Returns the last arguments of `signScript`, with which new certificates are like those of a host. They leave out the
+ * addresses in `own`. kubeadm's defaults apply where a certificate is missing or damaged.
+ */
+export async function profileWords(
+  host: RemoteHost,
+  directory: string,
+  own: readonly string[],
+): Promise<readonly string[]> {
+  const [server, peer] = await Promise.all(
+    ['server', 'peer'].map(async (name) => {
+      const certificate = parsed(await textOnHost(host, `${directory}/${name}.crt`))
+      return certificate && profileOf(certificate, own)
+    }),
+  )
+  const more = (names: readonly string[] = []) => names.map((name) => `, "${name}"`).join('')
+  return [server?.algorithm ?? '', server?.validity ?? '', more(server?.names), more(peer?.names)]
+}
+
+function parsed(pem = ''): X509Certificate | undefined {
+  try {
+    return new X509Certificate(pem)
+  } catch {
+    return undefined
+  }
+}
+
 /** Returns true if a host has kubeadm, and the authority of etcd with its key. */
 export async function canSign(host: RemoteHost, directory: string): Promise<boolean> {
   const argv = ['sh', '-c', canSignScript, 'sh', directory]
   return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }
 
-const canSignScript = '[ -r "$1/ca.key" ] && [ -r "$1/ca.crt" ] && command -v kubeadm >/dev/null'
+const canSignScript = `${withLocalPrograms}[ -r "$1/ca.key" ] && [ -r "$1/ca.crt" ] && command -v kubeadm >/dev/null`
 
 /**
- * Arguments: directory of the authority, name of the node, its IP address, and the address in the inventory. The default
- * configuration of kubeadm has the format that this version of kubeadm reads.
+ * Arguments: directory of the authority, name of the node, its IP address, the address in the inventory, and `profileWords`.
+ * The default configuration of kubeadm has the format that this version of kubeadm reads.
  * Source: kubeadm, `GetEtcdAltNames` in app/util/pkiutil, and `kubeadm init phase certs --help`.
  */
-export const signScript = String.raw`
+export const signScript = String.raw`${withLocalPrograms}
 umask 077
 work=$(mktemp -d) && mkdir "$work/etcd" || exit 1
 trap 'rm -rf "$work"' EXIT
@@ -98,9 +131,11 @@ kubeadm config print init-defaults | sed "
   s|^  advertiseAddress: .*|  advertiseAddress: $3|
   s|^  name: .*|  name: $2|
   s|^certificatesDir: .*|certificatesDir: $work|
+  s|^encryptionAlgorithm: .*|${'$'}{5:+encryptionAlgorithm: $5}|
+  s|^certificateValidityPeriod: .*|${'$'}{6:+certificateValidityPeriod: $6}|
   s|^    dataDir: .*|&\\
-    serverCertSANs: [\"$4\"]\\
-    peerCertSANs: [\"$4\"]|" >"$work/config"
+    serverCertSANs: [\"$4\"$7]\\
+    peerCertSANs: [\"$4\"$8]|" >"$work/config"
 for one in server peer healthcheck-client; do
   said=$(kubeadm init phase certs "etcd-$one" --config "$work/config" 2>&1) || { printf '%s\n' "$said" | tail -n 2 >&2; exit 1; }
 done

@@ -1,4 +1,3 @@
-import { withoutBrackets } from '../../../dsl/text/address.ts'
 import { readYaml } from '../../../dsl/yaml/read-yaml.ts'
 import {
   childOf,
@@ -22,6 +21,7 @@ import {
 } from '../settings/settings-text.ts'
 import { isTlsPath } from './model-settings.ts'
 import { movedPath } from './mounts.ts'
+import { probeChanges } from './pod-probes.ts'
 import { podMounts, podSettings } from './static-pod.ts'
 
 /**
@@ -43,8 +43,11 @@ export function imageIn(text: string): string {
 
 export function withImage(text: string, image: string): string {
   const node = childOf(etcdIn(text), 'image')
-  return node === undefined ? text : spliced(text, [replaced(node, image)])
+  return node === undefined || imageIn(text) === image ? text : spliced(text, [replaced(node, image)])
 }
+
+/** Gives a manifest the image of another one. The manifest that a spare has kept may be of an older version. */
+export const withImageOf = (text: string, model: string): string => withImage(text, imageIn(model))
 
 const annotation = 'kubeadm.kubernetes.io/etcd.advertise-client-urls'
 
@@ -166,28 +169,9 @@ function annotationEdits(text: string): readonly Edit[] {
   return node?.kind !== 'scalar' || url === undefined || node.value === url ? [] : [replaced(node, url)]
 }
 
-/** Gives a probe the new address of the listener that it asks. */
+/** Lets the probes follow the listener that they ask. */
 function probeEdits(before: string, text: string): readonly Edit[] {
-  const [former, present] = [listeners(before), listeners(text)]
-  const container = etcdIn(text)
-  return ['livenessProbe', 'readinessProbe', 'startupProbe'].flatMap((probe) => {
-    const asked = childOf(childOf(container, probe), 'httpGet')
-    const [host, port] = [childOf(asked, 'host'), childOf(asked, 'port')]
-    if (host?.kind !== 'scalar' || port?.kind !== 'scalar') return []
-    const at = { host: String(host.value), port: String(port.value) }
-    const same = (one: typeof at) => one.host === at.host && one.port === at.port
-    if (!former.some(same) || present.some(same)) return []
-    const moved = present.find((one) => one.port === at.port)
-    return moved ? [replaced(host, moved.host)] : []
-  })
-}
-
-function listeners(text: string): readonly { readonly host: string; readonly port: string }[] {
-  const settings = podSettings(text)
-  return ['listen-metrics-urls', 'listen-client-urls'].flatMap((flag) =>
-    (settings.get(flag)?.value ?? '').split(',').flatMap((url) => {
-      const [, host, port] = /^https?:\/\/(.*):(\d+)$/.exec(url) ?? []
-      return host === undefined || port === undefined ? [] : [{ host: withoutBrackets(host), port }]
-    }),
+  return probeChanges(etcdIn(text), podSettings(before), podSettings(text)).map(({ node, value }) =>
+    typeof value === 'number' ? { ...placeOf(node), text: String(value) } : replaced(node, value),
   )
 }

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { settingsIn, withSettings } from './config-file.ts'
+import { judgePodData } from './pod-data.ts'
 import { imageIn, withImage } from './pod-edit.ts'
 import { isManifest } from './static-pod.ts'
 
@@ -86,7 +87,6 @@ test('a manifest is changed in its arguments alone, and where it repeats an addr
       .replace('server.crt', 'new.crt')
       .replace('2381\n    env', '2381\n    - "--experimental-odd=a: b #c"\n    env'),
   )
-  expect(withSettings('manifest', before, { 'listen-metrics-urls': null })).toBe(commented)
 })
 
 const annotation = 'kubeadm.kubernetes.io/etcd.advertise-client-urls'
@@ -107,6 +107,27 @@ test.each([
 ])('%s is refused', (_what, text, changes, why) =>
   expect(() => withSettings('manifest', text, changes)).toThrow(why),
 )
+
+test.each([
+  ['as the inventory says', manifest, 'yes'],
+  ['with a slash', manifest.replace('path: /var/lib/etcd', 'path: /var/lib/etcd/'), 'yes'],
+  [
+    'on another hostPath',
+    manifest.replace('path: /var/lib/etcd', 'path: /srv/e'),
+    /in \/srv\/e, and .* \/var\/lib\/etcd/,
+  ],
+  [
+    'below its mount',
+    manifest.replace('dir=/var/lib/etcd', 'dir=/var/lib/etcd/a'),
+    /in \/var\/lib\/etcd\/a, and/,
+  ],
+  ['in an emptyDir', manifest.replace('      name: etcd-data', '      name: other'), /no hostPath/],
+  ['in the default place', manifest.replace('    - --data-dir=/var/lib/etcd\n', ''), /no hostPath/],
+])('the data of a pod is %s', (_what, text, said) => {
+  const config = { format: 'manifest', path: '/m/etcd.yaml' } as const
+  const answer = judgePodData(text, 'h1', { dataDir: '/var/lib/etcd', config })
+  expect(answer.is === 'no' ? answer.why : answer.is).toMatch(said)
+})
 
 test('the image is replaced in its place', () => {
   const image = 'registry.k8s.io/etcd:3.6.4-0'

@@ -2,8 +2,9 @@ import type { EtcdLayout, StaticPodService } from '../../../dsl/inventory/invent
 import { readConfig } from '../config/config-file.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { isManifest, notWritten } from '../config/static-pod.ts'
-import { RefusedError } from '../../common/failure.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { podEnd } from './pod-end.ts'
 import type { ServiceManager } from './service-manager.ts'
 
@@ -17,13 +18,7 @@ import type { ServiceManager } from './service-manager.ts'
  * program that lists them.
  */
 export function staticPod({ manifest }: StaticPodService): ServiceManager {
-  const run = (text: string) => [
-    'sh',
-    '-c',
-    `${manifestFunctions}${podEnd}${common}${text}`,
-    'static-pod',
-    manifest,
-  ]
+  const run = (text: string) => command(manifest, text)
   return {
     start: run(startScript),
     stop: run(stopScript),
@@ -31,9 +26,42 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
     enable: run(enableScript),
     disable: run(disableScript),
     fenced: run('[ -d "$manifest" ] && [ -z "$(copies)" ] && exit 0; exit 3'),
-    log: run(logScript),
   }
 }
+
+const command = (manifest: string, text: string): readonly string[] => [
+  ...['sh', '-c', `${manifestFunctions}${podEnd}${common}${text}`],
+  ...['static-pod', manifest],
+]
+
+/** Answers whether the pod on a host can be stopped and started, also after its fence is lifted. */
+export async function podCanStart(host: RemoteHost, { manifest }: StaticPodService): Promise<Answer> {
+  const asked = await attempt(() =>
+    host.exec({ reads: true, argv: command(manifest, obstaclesScript), privileged: true }),
+  )
+  if ('why' in asked) return unknown(asked.why)
+  if (asked.value.code !== 0)
+    return unknown(`${manifest} on ${host.name} could not be looked at: ${whyFailed(asked.value)}.`)
+  const lines = asked.value.stdout.split('\n').filter(Boolean)
+  return unlessProblems(lines.map((line) => `On ${host.name}, ${line}.`))
+}
+
+/** Prints a line for each obstacle. A kubelet that systemd is about to start again is none. */
+const obstaclesScript = String.raw`
+[ -n "$(named kubelet)" ] || [ "$(systemctl is-active kubelet 2>/dev/null)" = activating ] || [ -n "$(named kubelet)" ] ||
+  echo 'the kubelet does not run, so nothing would start etcd. Start it (systemctl start kubelet)'
+for place in "$folder" "$store"; do
+  [ -d "$place" ] || place=$(dirname "$place")
+  [ -w "$place" ] || echo "$place is not writable, so the manifest of etcd cannot be moved. Make it writable"
+done
+if [ -f "$manifest" ] && is_planned && ! cmp -s "$manifest" "$next.replaces"; then
+  echo "somebody changed $manifest after new settings for etcd were written to $next. Nothing was changed. Put both together in $manifest and delete $next, or delete it to give the new settings up"
+fi
+if [ -d "$manifest" ] && ls -A "$manifest" | grep -qvxF fenced-by-quorate; then
+  echo "the fence $manifest cannot be lifted, because somebody put a file into it. Move that file elsewhere"
+fi
+exit 0
+`
 
 const common = String.raw`
 note=$manifest/fenced-by-quorate
@@ -151,13 +179,6 @@ cat >"$note" <<'NOTE'
 Quorate has fenced etcd on this host: it must not be started here. Its data has moved, or is stale, or was given up.
 The opposite is the action service.enable.
 NOTE
-`
-
-/** Source: kubernetes, pkg/kubelet/kuberuntime/helpers.go, `BuildContainerLogsDirectory`; the CRI's log format. */
-const logScript = String.raw`
-pod=$(awk '/^metadata:/ { inside = 1; next } /^[^ ]/ { inside = 0 } inside && /^  name:/ { print $2; exit }' "$(starts_from)" 2>/dev/null)
-find /var/log/pods/*_"${'$'}{pod:-etcd}"-*/ -name '*.log' -mmin -3 -exec ls -rt {} + 2>/dev/null | tail -n 2 |
-  while IFS= read -r file; do tail -n 200 "$file"; done | sed 's/^[^ ]* std[a-z]* [FP] //'
 `
 
 /**

@@ -1,0 +1,115 @@
+import { isLoopback, withoutBrackets } from '../../../dsl/text/address.ts'
+import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
+import { ActionError } from '../../common/failure.ts'
+import type { Found } from '../settings/settings-text.ts'
+
+type Settings = ReadonlyMap<string, Found>
+
+/** A value of a manifest that must change. */
+interface Replacement {
+  readonly node: YamlNode
+  readonly value: string | number
+}
+
+interface Address {
+  readonly scheme: string
+  /** "" in a probe: the address of the node. */
+  readonly host: string
+  readonly port: number
+}
+
+interface Listener extends Address {
+  readonly flag: string
+  /** It asks for no client certificate. The kubelet has none for probes. */
+  readonly open: boolean
+}
+
+/**
+ * Returns the changes with which the HTTP probes of etcd's container follow their listener from one set of settings to
+ * another. The kubelet kills a container whose probe gets no answer, so this throws `ActionError` if they cannot follow.
+ * Since 1.34, kubeadm's probes name a port of the container instead of a number.
+ * Source: kubernetes 1.36, `GetEtcdPodSpec` in cmd/kubeadm/app/phases/etcd/local.go, `ResolveContainerPort` in
+ * pkg/probe/util.go, and `NewRequestForHTTPGetAction` in pkg/probe/http/request.go.
+ */
+export function probeChanges(
+  container: YamlNode | undefined,
+  before: Settings,
+  after: Settings,
+): readonly Replacement[] {
+  const all = ['livenessProbe', 'readinessProbe', 'startupProbe'].flatMap((name) => {
+    const probe = childOf(childOf(container, name), 'httpGet')
+    const ports = portNodes(container, childOf(probe, 'port'))
+    const asks = {
+      scheme: stringIn(probe, 'scheme')?.toLowerCase() ?? 'http',
+      host: stringIn(probe, 'host') ?? '',
+      port: Number(ports[0]?.kind === 'scalar' ? ports[0].value : undefined),
+    }
+    const { scheme, host, port } = followed(name, asks, before, after)
+    const change = (key: string, value: string): Replacement => {
+      const node = childOf(probe, key)
+      if (node !== undefined) return { node, value }
+      throw new ActionError(
+        `The ${name} of the pod needs ${key}: ${value} with these settings, and has no ${key}. Add its present ${key} to the manifest first.`,
+      )
+    }
+    return [
+      ...(scheme === asks.scheme ? [] : [change('scheme', scheme.toUpperCase())]),
+      ...(host === asks.host ? [] : [change('host', host)]),
+      ...(Object.is(port, asks.port) ? [] : ports.map((node) => ({ node, value: port }))),
+    ]
+  })
+  return [...new Map(all.map((one) => [one.node, one])).values()]
+}
+
+/** Returns the places that hold the number of a probe's port. On the host's network, hostPort must equal containerPort. */
+function portNodes(container: YamlNode | undefined, port: YamlNode | undefined): readonly YamlNode[] {
+  if (port?.kind !== 'scalar') return []
+  const named = itemsOf(childOf(container, 'ports')).find((one) => stringIn(one, 'name') === port.value)
+  return named ? ['containerPort', 'hostPort'].flatMap((key) => childOf(named, key) ?? []) : [port]
+}
+
+/** Returns what a probe must ask afterwards. A probe that asked something else than etcd stays. */
+function followed(name: string, asks: Address, before: Settings, after: Settings): Address {
+  const former = listenersOf(before).find((one) => serves(one, asks))
+  if (former === undefined) return asks
+  const [ownBefore, ownAfter] = [before, after].map((one) => urlsOf(one, 'advertise-client-urls')[0]?.host)
+  const isOwn = asks.host === ownBefore && !isLoopback(asks.host)
+  const moved = { ...asks, host: isOwn ? (ownAfter ?? asks.host) : asks.host }
+  const usable = listenersOf(after).filter(({ open }) => open || !former.open)
+  const alike = usable.filter(({ flag }) => flag === former.flag)
+  const next =
+    usable.find((one) => serves(one, moved)) ??
+    alike.find(({ port }) => port === asks.port) ??
+    alike[0] ??
+    usable[0]
+  if (next === undefined)
+    throw new ActionError(
+      `The ${name} of the pod asks port ${asks.port} of ${former.flag}. With these settings etcd has no listener that the kubelet can ask without a client certificate, so the kubelet would kill etcd again and again. Keep an http URL in listen-metrics-urls.`,
+    )
+  const { scheme, port } = next
+  return { scheme, port, host: serves(next, { ...moved, port }) ? moved.host : next.host }
+}
+
+function serves({ host, port }: Listener, asks: Address): boolean {
+  if (port !== asks.port) return false
+  if (['', '0.0.0.0', '::'].includes(host)) return true
+  const numeric = (name: string) => (name === 'localhost' ? '127.0.0.1' : name)
+  return asks.host === '' ? !isLoopback(host) : numeric(host) === numeric(asks.host)
+}
+
+/** Returns the listeners that answer /health, /livez and /readyz. Source: etcd, `serveMetrics` in server/embed/etcd.go. */
+function listenersOf(settings: Settings): readonly Listener[] {
+  const has = (flag: string) => !['', 'false'].includes(settings.get(flag)?.value ?? '')
+  const asksCertificate = has('client-cert-auth') || has('trusted-ca-file')
+  const clients = has('listen-client-http-urls') ? 'listen-client-http-urls' : 'listen-client-urls'
+  return ['listen-metrics-urls', clients].flatMap((flag) =>
+    urlsOf(settings, flag).map((url) => ({ ...url, flag, open: url.scheme === 'http' || !asksCertificate })),
+  )
+}
+
+function urlsOf(settings: Settings, flag: string): readonly Address[] {
+  return (settings.get(flag)?.value ?? '').split(',').flatMap((url) => {
+    const [, scheme, host = '', port] = /^(https?):\/\/(.*):(\d+)$/.exec(url.trim()) ?? []
+    return scheme === undefined ? [] : [{ scheme, host: withoutBrackets(host), port: Number(port) }]
+  })
+}
