@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
 import { Decrypter, Encrypter } from 'age-encryption'
 import { readText } from '../common/text-file.ts'
-import { ActionError, InputError } from '../common/failure.ts'
+import { ActionError, RefusedError } from '../common/failure.ts'
 import { secrets } from '../redact/secrets.ts'
 import { messageOf } from '../../dsl/text/text.ts'
 
@@ -10,7 +10,7 @@ import { messageOf } from '../../dsl/text/text.ts'
 export type Transform = (read: Readable) => Readable
 
 /**
- * Encrypts to age recipients (`age1…`) in the format of `age` (https://age-encryption.org/v1). Throws `InputError` for
+ * Encrypts to age recipients (`age1…`) in the format of `age` (https://age-encryption.org/v1). Throws `RefusedError` for
  * an invalid recipient.
  */
 export function encryptedTo(recipients: readonly string[]): Transform {
@@ -19,7 +19,10 @@ export function encryptedTo(recipients: readonly string[]): Transform {
     try {
       encrypter.addRecipient(recipient)
     } catch (cause) {
-      throw new InputError(`"${recipient}" is not an age recipient: it must begin with age1.`, { cause })
+      throw new RefusedError(`"${recipient}" is not an age recipient: it must begin with age1.`, {
+        cause,
+        precondition: 'recipients-valid',
+      })
     }
   }
   return (read) => piped(read, (stream) => encrypter.encrypt(stream))
@@ -27,11 +30,14 @@ export function encryptedTo(recipients: readonly string[]): Transform {
 
 /**
  * Decrypts with the identities in a file of `age-keygen`, which has one `AGE-SECRET-KEY-1…` a line. The identities never
- * leave the worker. Throws `InputError` if the file has no identity.
+ * leave the worker. Throws `RefusedError` if the file has no identity.
  */
 export async function decryptedWith(identityFile: string): Promise<Transform> {
   const text = await readText(identityFile).catch((error: NodeJS.ErrnoException) => {
-    throw new InputError(`The age identity ${identityFile} cannot be read: ${error.code ?? error.message}.`)
+    throw new RefusedError(
+      `The age identity ${identityFile} cannot be read: ${error.code ?? error.message}.`,
+      { precondition: 'snapshot-decryptable' },
+    )
   })
   secrets.addLines('age identity', text)
   const identities = text
@@ -43,9 +49,13 @@ export async function decryptedWith(identityFile: string): Promise<Transform> {
     for (const identity of identities) decrypter.addIdentity(identity)
   } catch (cause) {
     // The library's message may contain the key.
-    throw new InputError(`${identityFile} has a line that is not an age identity.`, { cause: nameOf(cause) })
+    throw new RefusedError(`${identityFile} has a line that is not an age identity.`, {
+      cause: nameOf(cause),
+      precondition: 'snapshot-decryptable',
+    })
   }
-  if (identities.length === 0) throw new InputError(`${identityFile} has no age identity.`)
+  if (identities.length === 0)
+    throw new RefusedError(`${identityFile} has no age identity.`, { precondition: 'snapshot-decryptable' })
   return (read) =>
     piped(
       read,

@@ -5,15 +5,18 @@ import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { encryptedTo } from './age.ts'
 import type { Manifest } from './manifest.ts'
+import { loginReadable } from './etcdctl-access.ts'
+import { backupSource, backupStore, canTakeOn, recipientsValid } from './preconditions.ts'
 import { sendFile } from './send-file.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
 import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
 import { reportedFacts } from './view.ts'
 import { writeManifest } from './write-manifest.ts'
-import { RefusedError } from '../common/failure.ts'
+import { attempt, RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
+import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { inspectWithData } from '../etcd/look/as-it-is.ts'
 import type { Inspection, MemberView } from '../etcd/look/inspection.ts'
 import { wrongMembers } from '../etcd/look/judge-data.ts'
@@ -55,6 +58,7 @@ export const backup = defineAction({
   example: { cluster: 'demo', avoid: 'host-1' },
   complete: (given) => ({ differing: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
+  preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
   takes: ({ cluster }) => ({ cluster, by: 'backup' }),
   run: async ({ cluster: name, avoid }, context) => {
     const cluster = clusterNamed(context.inventory, name)
@@ -62,7 +66,7 @@ export const backup = defineAction({
     // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
-    const member = await sourceOf(context, seen, { avoid, differing })
+    const member = await sourceOf(context, cluster, seen, { avoid, differing })
     const place = placeFor(context, cluster, member.host)
     const staying = place.host === member.host && encrypt === undefined
     const taken = await takeSnapshot(context, {
@@ -111,11 +115,12 @@ function encryption({ backup: store }: Cluster) {
 }
 
 /**
- * Chooses a healthy voter with the right data: a follower before the leader, then by lag and name. A retry chooses the
+ * Chooses a healthy voter with the right data: a follower before the leader, then by lag and name, on a host that can take it. A retry chooses the
  * host that already has the job of the first try. Throws `RefusedError` if there is no such voter.
  */
 async function sourceOf(
   context: ActionContext,
+  cluster: Cluster,
   seen: Inspection,
   { avoid, differing }: { readonly avoid: string; readonly differing: readonly string[] },
 ): Promise<MemberView> {
@@ -127,15 +132,26 @@ async function sourceOf(
     .toSorted(
       (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),
     )
-  const begun = await Promise.all(able.map(async ({ host }) => isBegun(context, host)))
-  const source = able.find((_, at) => begun[at]) ?? able[0]
-  if (source) return source
-  throw new RefusedError(`There is no healthy member to take a backup from. ${seen.problems.join(' ')}`)
+  const begun = await Promise.all(
+    able.map(({ host }) => attempt(() => hasJob(context.host(host), jobKey(context)))),
+  )
+  const earlier = able.find((_, at) => begun[at] && 'value' in begun[at] && begun[at].value)
+  if (earlier) return earlier
+  const reasons: string[] = []
+  for (const member of able) {
+    const answer = await canTakeOn(context, cluster, member.host, member.dbSizeBytes)
+    if (answer.is === 'yes') return member
+    reasons.push(answer.why)
+  }
+  throw new RefusedError(
+    `There is no healthy member to take a backup from. ${[...reasons, ...seen.problems].join(' ')}`,
+    { precondition: 'backup-source' },
+  )
 }
 
-async function isBegun(context: ActionContext, name: string): Promise<boolean> {
-  const host = context.host(name)
-  const job = `${jobsDirectory(host)}/${jobDirectory(jobKey(context))}`
+/** Returns true if a job was started on a host. */
+export async function hasJob(host: RemoteHost, key: string): Promise<boolean> {
+  const job = `${jobsDirectory(host)}/${jobDirectory(key)}`
   return (await host.exec({ reads: true, argv: ['test', '-e', job], privileged: true })).code === 0
 }
 

@@ -1,7 +1,10 @@
 import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import { readSettings } from '../etcd/config/settings-on-host.ts'
 import { passwordOf } from '../etcd/client/token.ts'
-import { ActionError } from '../common/failure.ts'
+import type { Precondition } from '../action/action.ts'
+import { no, yes } from '../common/answer.ts'
+import { ActionError, attempt } from '../common/failure.ts'
+import { clusterNamed } from '../common/look-up.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 
 /** The credentials of etcdctl on a member's own host. */
@@ -29,6 +32,16 @@ export async function etcdctlAccess(
 /** Returns `USER:PASSWORD`, which etcdctl gets by stdin and never as an argument; "" without access control. */
 export async function loginOf({ name, auth }: Cluster): Promise<string> {
   return auth ? `${auth.user}:${await passwordOf(name, auth)}` : ''
+}
+
+export const loginReadable: Precondition<{ readonly cluster: string }> = {
+  name: 'login-readable',
+  requires: 'The password that the inventory names can be read.',
+  inputs: ['cluster'],
+  check: async ({ cluster }, { inventory }) => {
+    const read = await attempt(() => loginOf(clusterNamed(inventory, cluster)))
+    return 'why' in read ? no(read.why) : yes
+  },
 }
 
 async function certificateFlags(host: RemoteHost, layout: EtcdLayout): Promise<readonly string[]> {

@@ -33,6 +33,7 @@ export const backupPrune = defineAction({
     const sound: Backup[] = []
     for (const backup of backups) {
       if (sound.length === store.keepCount) break
+      if (sound.some((other) => isSameBackup(other, backup))) continue
       if ((await whyNotSound(context, backup)) === '') sound.push(backup)
     }
     const outdated = whatGoes(backups, sound, store, Date.now())
@@ -57,10 +58,16 @@ export function whatGoes(
 ): readonly Backup[] {
   const last = sound[keepCount - 1]
   if (sound.length < keepCount || last === undefined) return []
-  const older = backups.slice(backups.indexOf(last) + 1)
+  const older = backups
+    .slice(backups.indexOf(last) + 1)
+    .filter((backup) => !sound.some((kept) => isSameBackup(kept, backup)))
   if (keepMs === undefined) return older
   return older.filter(({ manifest }) => nowMs - Date.parse(manifest.takenAt) > keepMs)
 }
+
+/** Hosts that are one machine, or that share a directory, show the same file. */
+const isSameBackup = (one: Backup, other: Backup): boolean =>
+  one.path === other.path && one.manifest.storedSha256 === other.manifest.storedSha256
 
 function whyNothing({ keepCount }: BackupStore, sound: readonly Backup[]): string {
   if (sound.length < keepCount)

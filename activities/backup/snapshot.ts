@@ -5,6 +5,7 @@ import { layoutOn } from '../common/look-up.ts'
 import { ActionError } from '../common/failure.ts'
 import { withinTime } from '../common/within-time.ts'
 import { etcdctlAccess } from './etcdctl-access.ts'
+import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
 import { freeFunction, plainName } from '../host/files/shell-functions.ts'
 import { savingFunctions } from './saving-script.ts'
@@ -49,7 +50,7 @@ export async function takeSnapshot(context: ActionContext, taking: Taking): Prom
   const host = context.host(taking.host)
   const layout = layoutOn(cluster, taking.host)
   const { flags, login } = await etcdctlAccess(host, cluster, layout)
-  const need = String(Math.ceil((dbSizeBytes * 1.1) / 1024) + 16 * 1024)
+  const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
   const port = [layout.address, String(layout.clientPort)]
   const { stdout } = await host.job(
@@ -115,6 +116,7 @@ const script = String.raw`
 bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
 shift 8
 fail() { echo "$1" >&2; exit 85; }
+refuse() { fail "$2"; }
 ${snapshotFunctions}
 ${freeFunction}
 ${savingFunctions}
@@ -126,7 +128,7 @@ part=$dir/$prefix-$tag.unverified
 rm -f "$part" "$part.part"
 if [ -z "$file" ]; then
   free=$(free_kib "$dir")
-  [ "$free" -gt "$need" ] || fail "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
+  [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
   save_snapshot "$@" || fail 'etcdctl snapshot save failed'
 fi
 told=$(verify_snapshot "${'$'}{file:-$part}") || exit 85

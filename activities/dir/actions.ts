@@ -1,13 +1,29 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { ActionError, RefusedError } from '../common/failure.ts'
+import { RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import { dataDirectories, type DataDirectories } from '../host/files/data-directories.ts'
+import type { DataDirectories } from '../host/files/data-directories.ts'
 import { lastRanNote } from '../host/files/last-ran-here.ts'
-import { asidePrefix, type DataPlace, logWords, setAsideWords, stagingPath } from '../host/files/names.ts'
-import { activateScript, renameScript, setAsideScript } from '../host/files/scripts.ts'
+import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../host/files/names.ts'
+import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/files/scripts.ts'
+import { isMadeBy } from '../host/look/made-by-run.ts'
+import { textOnHost } from '../host/look/text-on-host.ts'
+import {
+  activationNote,
+  activationWords,
+  closed,
+  copyVerified,
+  dataOn,
+  formerOn,
+  freeForCopy,
+  freeForFormer,
+  movable,
+  oneAside,
+} from './preconditions.ts'
+
+export { dataOn }
 
 /** All four actions rename a data directory on a host. */
 const renames = {
@@ -17,26 +33,27 @@ const renames = {
     cluster: z.string().describe('The cluster that the data belongs to'),
     host: z.string().describe('The host of the data directory'),
   }),
-  output: z.strictObject({ path: z.string().describe('The new path of the directory') }),
+  output: z.strictObject({
+    path: z.string().describe('The new path of the directory; "" if there was none'),
+  }),
   example: { cluster: 'demo', host: 'host-1' },
 } as const
-
-type Input = z.output<typeof renames.input>
 
 export const setAside = defineAction({
   name: 'dir.setAside',
   title: 'set the data directory aside',
-  doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start with it. A write-ahead log outside of it (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Refuses while a process has the database open.',
+  doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start with it. Of a mount point or a symbolic link it moves the content to DATADIR/.quorate-RUN-TIME. A write-ahead log outside of it (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Does nothing if there is no data directory.',
   ...renames,
+  preconditions: [movable, closed],
   probe: async (asked, context) => {
     const { dirs, aside } = await dataOn(asked, context)
-    return !dirs.inPlace && aside.length === 1 ? { path: aside[0] ?? '' } : undefined
+    if (dirs.inPlace && !dirs.inPlace.empty) return undefined
+    const path = aside.at(-1)
+    if (path !== undefined) return { path }
+    return dirs.inPlace ? undefined : { path: '' }
   },
   run: async (asked, context) => {
-    const { host, layout, dataDir, dirs } = await dataOn(asked, context)
-    if (!dirs.inPlace)
-      throw new ActionError(`There is no data directory ${dataDir} on ${asked.host} to set aside.`)
-    refuseWhileOpen(asked.host, dirs)
+    const { host, layout, dataDir } = await dataOn(asked, context)
     const args = setAsideWords(layout, context.run, lastRanNote(host, dataDir))
     return { path: await runScript(context, host, setAsideScript, args) }
   },
@@ -45,20 +62,27 @@ export const setAside = defineAction({
 export const restore = defineAction({
   name: 'dir.restore',
   title: 'put the data directory back',
-  doc: 'Renames the data directory that this run set aside on the host back to its original name. Refuses if that name is in use again. The action service.start decides if etcd may start with it.',
+  doc: 'Puts the data that this run set aside on the host back into the data directory. Does nothing if the run has set nothing aside there. The action service.start decides if etcd may start with it.',
   ...renames,
+  input: renames.input.extend({
+    path: z
+      .string()
+      .default('')
+      .describe("A directory that an earlier run has set aside; default: this run's own"),
+  }),
+  preconditions: [oneAside, movable, freeForFormer],
   probe: async (asked, context) => {
-    const { dataDir, dirs, aside } = await dataOn(asked, context)
-    return dirs.inPlace?.identity && aside.length === 0 ? { path: dataDir } : undefined
+    const { dataDir, dirs, aside } = await formerOn(asked, context)
+    if (aside.length > 0 || dirs.inPlace?.unreadable !== undefined) return undefined
+    if (asked.path === '') return { path: dirs.inPlace ? dataDir : '' }
+    const wasAside = asked.path.startsWith(dataDir) && suffixOf(dataDir, asked.path).startsWith('.quorate-')
+    return wasAside && dirs.inPlace?.identity ? { path: dataDir } : undefined
   },
   run: async (asked, context) => {
-    const { host, layout, dataDir, aside } = await dataOn(asked, context)
-    await runScript(
-      context,
-      host,
-      renameScript,
-      renameArgs(layout, onlyOne(asked.host, dataDir, aside), dataDir),
-    )
+    const { host, layout, dataDir, aside } = await formerOn(asked, context)
+    const [path] = aside
+    if (path !== undefined)
+      await runScript(context, host, putBackScript, moveWords(layout, suffixOf(dataDir, path)))
     return { path: dataDir }
   },
 })
@@ -66,12 +90,12 @@ export const restore = defineAction({
 export const activate = defineAction({
   name: 'dir.activate',
   title: 'put the copy in place',
-  doc: 'Renames the copy that this run made on the host to the name of the data directory. Refuses if that name is in use.',
+  doc: 'Renames the copy that this run made on the host to the name of the data directory. A mount point or a symbolic link gets the content of the copy, and its owner and mode.',
   ...renames,
+  preconditions: [movable, copyVerified, freeForCopy],
   run: async (asked, context) => {
-    const { host, layout, dataDir } = await dataOn(asked, context)
-    const args = renameArgs(layout, stagingPath(dataDir, context.run), dataDir)
-    await runScript(context, host, activateScript, args)
+    const { dataDir } = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
+    await runScript(context, context.host(asked.host), activateScript, activationWords(asked, context))
     return { path: dataDir }
   },
 })
@@ -79,37 +103,30 @@ export const activate = defineAction({
 export const deactivate = defineAction({
   name: 'dir.deactivate',
   title: 'take the copy out of its place',
-  doc: 'Renames the copy that this run put in place on the host back to DATADIR.quorate-RUN: the opposite of dir.activate. Refuses while a process has the database open.',
+  doc: 'Takes the data that this run put in place on the host back to DATADIR.quorate-RUN, or DATADIR/.quorate-RUN in a mount point: the opposite of dir.activate and of etcd.restore. Does nothing if the run has put nothing in place there.',
   ...renames,
+  preconditions: [movable, closed],
   probe: async (asked, context) => {
-    const { dataDir, dirs } = await dataOn(asked, context)
-    const staging = stagingPath(dataDir, context.run)
-    return !dirs.inPlace && dirs.aside.some(({ path }) => path === staging) ? { path: staging } : undefined
+    const { host, dataDir, dirs } = await dataOn(asked, context)
+    const suffix = stagingSuffix(context.run)
+    const copy = dirs.aside.find(({ path }) => suffixOf(dataDir, path) === suffix)
+    const untouched = { path: copy?.path ?? '' }
+    if (!dirs.inPlace || dirs.inPlace.empty) return untouched
+    if (dirs.inPlace.unreadable !== undefined || dirs.inPlace.partial) return undefined
+    if ((await textOnHost(host, activationNote(host, dataDir)))?.trim() === suffix) return undefined
+    if (await isMadeBy(host, dataDir, context.run)) return undefined
+    // Released versions wrote no note. Their restores marked the data, and their activations left no copy with a log.
+    return context.quorum === 'lost' || copy?.identity ? untouched : undefined
   },
-  run: async (asked, context) => {
-    const { host, layout, dataDir, dirs } = await dataOn(asked, context)
-    refuseWhileOpen(asked.host, dirs)
-    const staging = stagingPath(dataDir, context.run)
-    await runScript(context, host, renameScript, renameArgs(layout, dataDir, staging))
-    return { path: staging }
-  },
+  run: async (asked, context) => ({
+    path: await runScript(
+      context,
+      context.host(asked.host),
+      deactivateScript,
+      activationWords(asked, context),
+    ),
+  }),
 })
-
-/** Returns the data directories on a host. `aside` are the paths that this run has set aside. */
-export async function dataOn({ cluster, host: name }: Input, context: ActionContext) {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
-  const { dataDir } = layout
-  const host = context.host(name)
-  const dirs = await dataDirectories(host, layout)
-  const prefix = asidePrefix(dataDir, context.run)
-  const aside = dirs.aside.map(({ path }) => path).filter((path) => path.startsWith(prefix))
-  return { host, layout, dataDir, dirs, aside }
-}
-
-/** Returns the arguments of a script that renames the data directory and its log together. */
-function renameArgs(place: DataPlace, from: string, to: string): readonly string[] {
-  return [from, to, ...logWords(place, from, to)]
-}
 
 async function runScript(
   context: ActionContext,
@@ -123,19 +140,6 @@ async function runScript(
     { signal: context.signal },
   )
   return stdout.trim()
-}
-
-/**
- * Returns the one directory that this run has set aside on a host. Throws `ActionError` if there is none or several.
- */
-export function onlyOne(host: string, dataDir: string, aside: readonly string[]): string {
-  const [path, second] = aside
-  if (path === undefined)
-    throw new ActionError(`This run has set no directory aside beside ${dataDir} on ${host}.`)
-  if (second === undefined) return path
-  throw new ActionError(
-    `This run has set several directories aside beside ${dataDir} on ${host}: ${aside.join(', ')}. Rename the right one by hand.`,
-  )
 }
 
 /** Throws `RefusedError` if a process has the database open. */

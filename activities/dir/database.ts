@@ -50,7 +50,7 @@ export async function receiveDatabase(
   if (!(to instanceof SshHost))
     throw new TypeError('Databases can only be sent to hosts made by createHosts.')
   const snapshots = await raftSnapshots(route)
-  const received = `${dirname(toPath)}/.${basename(toPath)}.db`
+  const received = `${dirname(toPath)}/.${basename(toPath).replace(/^\./, '')}.db`
   const isWhole =
     (await save(member, route, received)) ||
     (await overBreaks(signal, () => receive(member.endpoint, to, received, signal)))

@@ -3,7 +3,7 @@ import { defineAction } from '../action/action.ts'
 import { ActionError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import { dataOn, onlyOne } from './actions.ts'
+import { dataOn, severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
 import { type DataPlace, logApart, logOf } from '../host/files/names.ts'
 import { digestsScript } from '../host/files/scripts.ts'
@@ -29,10 +29,15 @@ export const same = defineAction({
   timeoutMs: 30 * 60_000,
   run: async ({ cluster, from, to }, context) => {
     const target = layoutOn(clusterNamed(context.inventory, cluster), to)
-    const { host, layout, dataDir, aside } = await dataOn({ cluster, host: from }, context)
+    const { host, layout, dataDir, dirs, aside } = await dataOn({ cluster, host: from }, context)
+    const [path, second] = aside
+    if (path === undefined)
+      throw new ActionError(`This run has set no directory aside beside ${dataDir} on ${from}.`)
+    if (second !== undefined) throw new ActionError(severalAside(from, aside))
+    const log = dirs.aside.find((each) => each.path === path)?.log ?? path
     const [left, right] = await Promise.all([
-      digests(host, layout, onlyOne(from, dataDir, aside)),
-      digests(context.host(to), target, target.dataDir),
+      digests(host, layout, path, log),
+      digests(context.host(to), target, target.dataDir, logOf(target)),
     ])
     const differing = differences(left, right)
     return { identical: differing.length === 0, files: left.size, differing: differing.slice(0, 20) }
@@ -46,15 +51,8 @@ function differences(left: Digests, right: Digests): readonly string[] {
   return [...names].filter((name) => left.get(name) !== right.get(name)).toSorted()
 }
 
-async function digests(host: RemoteHost, place: DataPlace, path: string): Promise<Digests> {
-  const argv = [
-    'sh',
-    '-c',
-    digestsScript,
-    'sh',
-    path,
-    ...(logApart(place) === undefined ? [] : [logOf(place, path)]),
-  ]
+async function digests(host: RemoteHost, place: DataPlace, path: string, log: string): Promise<Digests> {
+  const argv = ['sh', '-c', digestsScript, 'sh', path, ...(logApart(place) === undefined ? [] : [log])]
   const exited = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 30 * 60_000 })
   if (exited.code !== 0)
     throw new ActionError(`${path} on ${host.name} could not be read: ${whyFailed(exited)}.`)

@@ -6,12 +6,13 @@ import { EtcdError } from '../etcd/client/errors.ts'
 import { wrongMembers } from '../etcd/look/judge-data.ts'
 import { ActionError, RefusedError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
+import { drillPossible, programsInstalled } from './preconditions.ts'
 import { receivedIn } from './snapshot-distribute.ts'
 import { runThrowaway } from './throwaway.ts'
 import { type ThrowawayFacts, throwawayFacts } from './throwaway-answers.ts'
 import { throwawayReport } from './throwaway-script.ts'
 import { jobKey } from '../action/job-key.ts'
-import { loginOf } from '../backup/etcdctl-access.ts'
+import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../host/files/shell-functions.ts'
 import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
 import { findBackups, backupPlaces } from '../backup/store.ts'
@@ -48,6 +49,7 @@ export const backupDrill = defineAction({
   }),
   example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/restore/demo.db', sha256: '9f86d081…' },
   timeoutMs: 2 * 60 * 60_000,
+  preconditions: [loginReadable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, hostName)
@@ -70,6 +72,7 @@ export const backupDrill = defineAction({
     if (file.sha256 !== sha256)
       throw new RefusedError(
         `${path} on ${hostName} is another snapshot (SHA-256 ${file.sha256}, expected ${sha256}).`,
+        { precondition: 'drill-possible' },
       )
     const { backups } = await findBackups(context, name, backupPlaces(cluster, context))
     const manifest = backups.find((each) => each.manifest.sha256 === sha256)?.manifest

@@ -1,61 +1,58 @@
-import type { ActionContext } from '../action/action.ts'
-import { dataDirectories } from '../host/files/data-directories.ts'
+import type { ActionContext, Precondition } from '../action/action.ts'
+import { dataDirectories, hasData } from '../host/files/data-directories.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
-import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
+import { allOf, type Answer, no, unknown, yes } from '../common/answer.ts'
+import { attempt } from '../common/failure.ts'
+import { stoppingActions } from '../dir/preconditions.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { serviceFacts, whyNotStopped } from '../etcd/managers/proof.ts'
 import { isMadeBy } from '../host/look/made-by-run.ts'
 
-export interface Fencing {
+interface Fencing {
   readonly cluster: string
   /** The host that gets the new data. It is not checked. */
-  readonly but: string
-  /** Unreachable hosts. A person has confirmed that etcd never starts there again with its old data. */
-  readonly acknowledged: readonly string[]
+  readonly host: string
+  /** A person has confirmed that etcd never starts there again with its old data. */
+  readonly acknowledgeUnreachable: readonly string[]
 }
 
-/**
- * Checks all other hosts of the cluster: no old member may run, and none may be able to start. A new cluster would break
- * the old members that still run, and would accept one that returns later. Throws `RefusedError` with all hosts that are
- * not fenced.
- */
-export async function refuseUnfenced(context: ActionContext, fencing: Fencing): Promise<void> {
-  const cluster = clusterNamed(context.inventory, fencing.cluster)
-  const others = hostsOf(cluster).filter((host) => host !== fencing.but)
-  const open = await Promise.all(others.map((host) => whyNotFenced(context, fencing, host)))
-  const reasons = open.filter((why) => why !== undefined)
-  if (reasons.length === 0) return
-  throw new RefusedError(
-    `${fencing.cluster} is not fenced, and nothing was done on ${fencing.but}: ${reasons.join(' ')}`,
-  )
+/** A new cluster would break the old members that still run, and would accept one that returns later. */
+export const othersFenced: Precondition<Fencing> = {
+  name: 'other-hosts-fenced',
+  requires:
+    'On every other host of the cluster etcd is stopped and has no old data, or the host does not answer and is named under acknowledgeUnreachable.',
+  inputs: ['cluster', 'host', 'acknowledgeUnreachable'],
+  establishedBy: [...stoppingActions, 'dir.setAside'],
+  onAnyHost: true,
+  check: async (fencing, context) => {
+    const others = hostsOf(clusterNamed(context.inventory, fencing.cluster)).filter(
+      (host) => host !== fencing.host,
+    )
+    const answer = allOf(await Promise.all(others.map((host) => isFenced(context, fencing, host))))
+    if (answer.is === 'yes') return answer
+    return {
+      ...answer,
+      why: `${fencing.cluster} is not fenced, and nothing was done on ${fencing.host}: ${answer.why}`,
+    }
+  },
 }
 
-/** Throws `RefusedError` unless the runbook is for a cluster that has lost its quorum. Only there may a new cluster be made. */
-export function refuseWhereQuorumIsKept({ quorum, run }: ActionContext): void {
-  if (quorum === 'lost') return
-  throw new RefusedError(
-    `The runbook ${run.runbook} is not for a cluster that has lost its quorum. Nothing was done. Write "quorum: lost" at its top if it is.`,
-  )
-}
-
-async function whyNotFenced(
-  context: ActionContext,
-  { cluster, acknowledged }: Fencing,
-  name: string,
-): Promise<string | undefined> {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
+async function isFenced(context: ActionContext, fencing: Fencing, name: string): Promise<Answer> {
+  const layout = layoutOn(clusterNamed(context.inventory, fencing.cluster), name)
   const host = context.host(name)
-  try {
+  const seen = await attempt(async () => {
     const directories = await dataDirectories(host, layout)
-    const { inPlace } = directories
-    if (inPlace && (await isMadeBy(host, inPlace.path, context.run))) return undefined
+    const data = hasData(directories, name)
+    if (data.is === 'yes' && (await isMadeBy(host, layout.dataDir, context.run))) return yes
     const running = whyNotStopped(await serviceFacts(host, layout, directories))
-    if (running !== '') return `On ${name} etcd is not stopped (${running}).`
-    if (!inPlace || inPlace.empty) return undefined
-    return `On ${name} etcd would start with the old data in ${inPlace.path}: set that directory aside.`
-  } catch (error) {
-    if (!(error instanceof ActionError) && !(error instanceof UnknownOutcomeError)) throw error
-    if (acknowledged.includes(name)) return undefined
-    return `${name} cannot be reached (${error.message.replace(/\.$/, '')}): name it under acknowledgeUnreachable once it is certain that etcd never starts there again with its data.`
-  }
+    if (running !== '') return no(`On ${name} etcd is not stopped (${running}).`)
+    if (data.is === 'unknown') return fencing.acknowledgeUnreachable.includes(name) ? yes : data
+    if (data.is === 'no') return yes
+    return no(`On ${name} etcd would start with the old data in ${layout.dataDir}: set that directory aside.`)
+  })
+  if ('value' in seen) return seen.value
+  if (fencing.acknowledgeUnreachable.includes(name)) return yes
+  return unknown(
+    `${name} cannot be reached (${seen.why.replace(/\.$/, '')}): name it under acknowledgeUnreachable once it is certain that etcd never starts there again with its data.`,
+  )
 }

@@ -2,8 +2,10 @@ import { dirname } from 'node:path/posix'
 import { type EtcdLayout, peerUrl } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import { snapshotFunctions } from '../backup/snapshot-script.ts'
-import { asidePrefix, logWithin, logWords, stagingPath } from '../host/files/names.ts'
-import { freeFunction, ownerFunction } from '../host/files/shell-functions.ts'
+import { logApart, logWithin, stagingPath } from '../host/files/names.ts'
+import { scratchName } from '../host/files/places.ts'
+import { giveFunction, moveFunctions } from '../host/files/scripts.ts'
+import { placeFunctions } from '../host/look/place-functions.ts'
 import { madeByFile } from '../host/look/made-by-run.ts'
 
 type Run = Pick<ActionContext, 'run'>
@@ -22,81 +24,76 @@ export function restoreToken({ run }: Run): string {
   return `quorate-${run.key}`
 }
 
-/** Returns the command that restores a snapshot beside the data directory, unless that was done. */
+/** Returns the command that restores a snapshot on the disk of the data, unless that was done, and prints where. */
 export function stageArgv(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore): readonly string[] {
-  const words = wordsFor(context, layout, snapshot, earlyPaths(context, layout))
-  return ['sh', '-c', stageScript, 'stage', ...words]
+  return ['sh', '-c', stageScript, 'stage', ...wordsFor(context, layout, snapshot)]
 }
 
 /**
  * Returns the command that puts a restored snapshot in the place of the data directory. It restores the snapshot first if
- * that was not done. `owner` is used if the host has no former data to copy the owner from.
+ * that was not done.
  */
 export function restoreArgv(
   context: Run,
   layout: EtcdLayout,
   snapshot: SnapshotToRestore & { readonly owner: string },
 ): readonly string[] {
-  const words = wordsFor(context, layout, snapshot, stagedPaths(context, layout))
-  const more = [...earlyPaths(context, layout), asidePrefix(layout.dataDir, context.run), snapshot.owner]
-  return ['sh', '-c', restoreScript, 'restore', ...words, ...more]
+  return ['sh', '-c', restoreScript, 'restore', ...wordsFor(context, layout, snapshot), snapshot.owner]
 }
 
-/** A directory for restored data, and the one for its log if that is outside of the data, else "". */
-type Places = readonly [data: string, log: string]
-
-function stagedPaths({ run }: Run, layout: EtcdLayout): Places {
-  const { dataDir } = layout
-  const [, log] = logWords(layout, dataDir, stagingPath(dataDir, run))
-  return [`${dirname(dataDir)}/.quorate-restore-${run.key}`, log]
+/** Returns the command that removes what `stageArgv` and an interrupted restore have left, and some other directories. */
+export function discardArgv(context: Run, layout: EtcdLayout, others: readonly string[]): readonly string[] {
+  const log = logApart(layout)
+  // Released versions restored to these.
+  const former = [
+    `${dirname(layout.dataDir)}/.quorate-restore-${context.run.key}.early`,
+    ...(log === undefined ? [] : [`${stagingPath(log, context.run)}.early`]),
+  ]
+  const words = [scratchName('restore', context.run), layout.dataDir, log ?? '', ...former, ...others]
+  return ['sh', '-c', discardScript, 'discard', ...words]
 }
 
-/** Returns where `stageArgv` restores a snapshot. If a host was lost meanwhile, that may go on during the restore. */
-export function earlyPaths(context: Run, layout: EtcdLayout): Places {
-  const [data, log] = stagedPaths(context, layout)
-  return [`${data}.early`, log && `${log}.early`]
-}
-
-function wordsFor(
-  context: Run,
-  layout: EtcdLayout,
-  snapshot: SnapshotToRestore,
-  places: Places,
-): readonly string[] {
+function wordsFor(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore): readonly string[] {
   const { binDir, dataDir } = layout
   const { path, member, initialCluster, revision, bumpBy } = snapshot
   const status = revision > 0 ? JSON.stringify({ revision }) : ''
+  const peers = peersIn(initialCluster, member) || peerUrl(layout)
   return [
-    ...[binDir, path, status, member, initialCluster, restoreToken(context), peerUrl(layout), String(bumpBy)],
-    ...[context.run.key, madeByFile, dataDir, ...logWords(layout, dataDir, dataDir).slice(1)],
-    ...[...places, logWithin(layout)],
+    ...[binDir, path, status, member, initialCluster, restoreToken(context), peers, String(bumpBy)],
+    ...[context.run.key, madeByFile, dataDir, logApart(layout) ?? ''],
+    ...[scratchName('restore', context.run), logWithin(layout)],
   ]
+}
+
+/** Returns the peer URLs of a member in an initial cluster, separated by commas. A name is repeated for each URL. */
+function peersIn(initialCluster: string, member: string): string {
+  const own = initialCluster.split(',').filter((entry) => entry.startsWith(`${member}=`))
+  return own.map((entry) => entry.slice(member.length + 1)).join(',')
 }
 
 /**
  * Shell function `stage`, which restores the snapshot to `staged`, and its log to `staged_log` if that is not "". The last
- * line of the file `mark` there says what was restored. It is written when all other files are on disk.
+ * line of the file `mark` there says what was restored. It is written when all other files are on disk. The directories
+ * `early` and `early_log` are those of `stageScript`, which may go on during the restore if its host was lost meanwhile.
  */
-const stageFunction = String.raw`
+const stageFunction = String.raw`${moveFunctions}
 bin=$1 snapshot=$2 status=$3 member=$4 cluster=$5 token=$6 peer=$7 bump=$8
 shift 8
-run=$1 mark=$2 data=$3 log=$4 staged=$5 staged_log=$6 within=$7
-shift 7
+run=$1 mark=$2 data=$3 log=$4 scratch=$5 within=$6
+shift 6
+staged=$(scratch_of "$data" "$scratch") staged_log=${'$'}{log:+$(scratch_of "$log" "$scratch")}
+early=$(scratch_of "$data" "$scratch.early") early_log=${'$'}{log:+$(scratch_of "$log" "$scratch.early")}
 fail() { echo "$1" >&2; exit 85; }
 ${snapshotFunctions}
-${freeFunction}
+mkdir -p "${'$'}{staged%/*}/" ${'$'}{log:+"${'$'}{staged_log%/*}/"} || exit 1
 umask 077
 made="made $member $peer $bump $cluster $token $snapshot"
 is_made() { [ "$(tail -n 1 "$1/$mark" 2>/dev/null)" = "$made" ] && [ -d "${'$'}{2:-$1}" ]; }
 stage() {
+  trap 'rm -rf "$staged" ${'$'}{log:+"$staged_log"}' EXIT
   ! is_made "$staged" "$staged_log" || return 0
-  [ -f "$snapshot" ] || fail "there is no $snapshot"
-  status=${'$'}{status:-$(snapshot_status "$snapshot")} || fail 'etcdutl cannot read the snapshot'
-  size=$(bytes_of "$snapshot")
-  free=$(free_kib "$(dirname "$data")")
-  [ "$free" -gt $((size / 1024 + 131072)) ] ||
-    fail "there is no room to restore to $data: the snapshot needs $((size / 1024)) KiB, the log 128 MiB more, and $free KiB are free"
-  rm -rf "$staged" ${'$'}{staged_log:+"$staged_log"} || exit 1
+  status=${'$'}{status:-$(snapshot_status "$snapshot")} || fail "etcdutl cannot read $snapshot"
+  rm -rf "$staged" ${'$'}{log:+"$staged_log"} || exit 1
   set -- snapshot restore "$snapshot" --data-dir "$staged" --name "$member" --initial-cluster "$cluster" \
     --initial-cluster-token "$token" --initial-advertise-peer-urls "$peer"
   set -- "$@" --wal-dir "${'$'}{staged_log:-$staged$within}"
@@ -111,44 +108,52 @@ stage() {
   flush
   printf '%s\nstatus %s\nbumped %s\n%s\n' "$run" "$status" "$bumped" "$made" >"$staged/$mark" || exit 1
 }
-flush() { find "$staged" ${'$'}{staged_log:+"$staged_log"} -exec sync {} + 2>/dev/null || sync; }
-trap 'rm -rf "$staged"' EXIT
+flush() { find "$staged" ${'$'}{log:+"$staged_log"} -exec sync {} + 2>/dev/null || sync; }
 trap 'exit 1' HUP INT TERM
 `
 
-const stageScript = `${stageFunction}
+const stageScript = String.raw`${stageFunction}
+staged=$early staged_log=$early_log
 stage
 trap - EXIT
+printf 'staged %s\n' "$staged"
 `
 
-/** The data directory gets its final name first. If the script is interrupted then, a retry moves the log as well. */
-const restoreScript = String.raw`${stageFunction}${ownerFunction}
-early=$1 early_log=$2 aside=$3 owner=$4
-if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" = "$run" ]; then
-  [ -z "$log" ] || [ ! -d "$staged_log" ] || mv "$staged_log" "$log" || exit 1
-  grep -q '^status ' "$data/$mark" || echo "status ${'$'}{status:-$(snapshot_status "$snapshot")}"
-  tail -n +2 "$data/$mark"
-  exit 0
+/** `member`, with the mark, is put in place first. If the script is interrupted then, a retry moves the rest. */
+const restoreScript = String.raw`${stageFunction}${giveFunction}
+owner=$1
+refuse() { echo "$2" >&2; exit 80; }
+if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" != "$run" ]; then
+  for part in "$data" ${'$'}{log:+"$log"}; do
+    ! holds_data "$part" || refuse restore-target-empty "$part is not empty"
+  done
+  if is_made "$early" "$early_log"; then
+    rm -rf "$staged" ${'$'}{log:+"$staged_log"} || exit 1
+    mv "$early" "$staged" || exit 1
+    [ -z "$log" ] || mv "$early_log" "$staged_log" || exit 1
+  fi
+  stage
+  for part in "$staged" ${'$'}{log:+"$staged_log"}; do give "$part" "$owner" && chmod 700 "$part" || exit 1; done
+  flush
+  trap - EXIT
 fi
-[ -z "$log" ] || [ ! -d "$log" ] || rmdir "$log" || fail "$log is not empty"
-if is_made "$early" "$early_log"; then
-  rm -rf "$staged" ${'$'}{staged_log:+"$staged_log"} || exit 1
-  mv "$early" "$staged" || exit 1
-  [ -z "$early_log" ] || mv "$early_log" "$staged_log" || exit 1
+put_in "$staged" "$data"
+if [ -n "$log" ]; then
+  # Released versions restored the log to this place.
+  [ -d "$staged_log" ] || holds_data "$log" || staged_log=$log.quorate-$run
+  put_in "$staged_log" "$log"
 fi
-stage
-for old in "$data" "$aside"*; do
-  [ -d "$old" ] && owner=$(owner_of "$old")
-done
-if [ "$(id -u)" -eq 0 ]; then
-  [ -n "$owner" ] || fail "the owner of the data is unknown: the host had no data directory, and no owner was given. Set etcd.owner in the inventory"
-  chown -R "$owner" "$staged" ${'$'}{log:+"$staged_log"} || exit 1
-fi
-chmod 700 "$staged" ${'$'}{log:+"$staged_log"} || exit 1
-flush
-[ ! -d "$data" ] || rmdir "$data" || fail "$data is not empty"
-mv "$staged" "$data" || exit 1
-[ -z "$log" ] || mv "$staged_log" "$log" || exit 1
-sync "$(dirname "$data")" 2>/dev/null || sync
+sync "$data" "${'$'}{data%/*}/" ${'$'}{log:+"$log" "${'$'}{log%/*}/"} 2>/dev/null || sync
+grep -q '^status ' "$data/$mark" || echo "status ${'$'}{status:-$(snapshot_status "$snapshot")}"
 tail -n +2 "$data/$mark"
+`
+
+/** Arguments: name for `scratch_of`, data directory, log outside of it or "", other directories. */
+const discardScript = String.raw`${placeFunctions}
+scratch=$1 data=$2 log=$3
+shift 3
+for part in "$data" ${'$'}{log:+"$log"}; do
+  set -- "$@" "$(scratch_of "$part" "$scratch")" "$(scratch_of "$part" "$scratch.early")"
+done
+rm -rf -- "$@"
 `

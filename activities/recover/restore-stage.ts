@@ -2,8 +2,10 @@ import { z } from 'zod'
 import { defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
-import { refuseWhereQuorumIsKept } from './fence.ts'
-import { stageArgv, earlyPaths } from './restore-script.ts'
+import { lineOf } from '../backup/snapshot-script.ts'
+import { movable } from '../dir/preconditions.ts'
+import { programsInstalled, roomForRestore, runbookForLoss } from './preconditions.ts'
+import { stageArgv } from './restore-script.ts'
 
 /** The inputs of both actions that restore a snapshot. */
 export const snapshotForMember = {
@@ -25,7 +27,7 @@ export const snapshotForMember = {
 export const stageSnapshot = defineAction({
   name: 'etcd.restore.stage',
   title: 'restore the snapshot beside the data',
-  doc: 'Restores a snapshot to a directory of its own beside the data directory, so that etcd.restore only has to rename it. Needs the same inputs as that. The old member may still run, and its data stays unchanged. snapshot.discard removes what no etcd.restore has used. Refuses in a runbook that is not for a lost quorum.',
+  doc: 'Restores a snapshot to a directory of its own on the disk of the data directory, so that etcd.restore only has to rename it. Needs the same inputs as that. The old member may still run, and its data stays unchanged. snapshot.discard removes what no etcd.restore has used.',
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject(snapshotForMember),
@@ -39,11 +41,13 @@ export const stageSnapshot = defineAction({
     bumpBy: 1000000000,
   },
   timeoutMs: 60 * 60_000,
+  preconditions: [runbookForLoss, movable, programsInstalled, roomForRestore],
   run: async (asked, context) => {
-    refuseWhereQuorumIsKept(context)
     const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
     const argv = stageArgv(context, layout, asked)
-    await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
-    return { path: earlyPaths(context, layout)[0] }
+    const { stdout } = await context
+      .host(asked.host)
+      .job(jobKey(context), { argv }, { signal: context.signal })
+    return { path: lineOf(stdout.split('\n'), 'staged') }
   },
 })

@@ -1,17 +1,55 @@
 import { basename } from 'node:path/posix'
 import { z } from 'zod'
-import type { Cluster } from '../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction, type Precondition } from '../action/action.ts'
 import { decryptedWith, type Transform } from '../backup/age.ts'
 import { type FileOnHost, sendFile } from '../backup/send-file.ts'
 import { digestFunction, plainName } from '../host/files/shell-functions.ts'
 import { type Backup, findBackups } from '../backup/store.ts'
-import { ActionError, InputError } from '../common/failure.ts'
+import { allOf, no, yes } from '../common/answer.ts'
+import { ActionError, attempt, RefusedError } from '../common/failure.ts'
+import { hasRoom, sizeOnHost } from '../host/look/room.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { copyDirectory } from '../host/copy/copy.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import { earlyPaths } from './restore-script.ts'
+import { noSnapshot, snapshotNeed } from './preconditions.ts'
+import { discardArgv } from './restore-script.ts'
+
+export const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
+  name: 'snapshot-decryptable',
+  requires: 'For an encrypted backup, the inventory names a file with an age identity.',
+  inputs: ['cluster', 'path'],
+  check: async ({ cluster, path }, { inventory }) => {
+    const read = await attempt(() => decryption(clusterNamed(inventory, cluster), path))
+    return 'why' in read ? no(read.why) : yes
+  },
+}
+
+const roomForSnapshot: Precondition<{
+  readonly host: string
+  readonly path: string
+  readonly to: readonly string[]
+}> = {
+  name: 'room-for-snapshot',
+  requires: 'The snapshot exists, and the work directory of each host has room for a copy.',
+  inputs: ['host', 'path', 'to'],
+  establishedBy: ['etcd.backup', 'survivor.try', 'host.run.change'],
+  check: async ({ host: from, path, to }, context) => {
+    const bytes = await sizeOnHost(context.host(from), path)
+    if (bytes === undefined) return noSnapshot(from, path)
+    const answers = [...new Set(path.endsWith('.age') ? to : [from, ...to])].map(async (name) => {
+      const host = context.host(name)
+      const begun = await host.exec({
+        reads: true,
+        argv: ['test', '-d', receivedIn(host, context)],
+        privileged: true,
+      })
+      return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
+    })
+    return allOf(await Promise.all(answers))
+  },
+}
 
 export const snapshotDistribute = defineAction({
   name: 'snapshot.distribute',
@@ -36,6 +74,7 @@ export const snapshotDistribute = defineAction({
     to: ['host-1', 'host-2'],
   },
   timeoutMs: 4 * 60 * 60_000,
+  preconditions: [snapshotDecryptable, roomForSnapshot],
   run: async ({ cluster: name, host, path, to }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const from = { host: context.host(host), path }
@@ -135,32 +174,34 @@ export const snapshotDiscard = defineAction({
     const { etcd } = clusterNamed(context.inventory, cluster)
     const removed = hosts.map(async (name) => {
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
-      await discard(context.host(name), context, layout && earlyPaths(context, layout))
+      await discard(context.host(name), context, layout)
       return `${name}:${receivedIn(context.host(name), context)}`
     })
     return { removed: await Promise.all(removed) }
   },
 })
 
-async function discard(
-  host: RemoteHost,
-  context: ActionContext,
-  staged: readonly string[] = [],
-): Promise<void> {
-  const argv = ['rm', '-rf', '--', receivedIn(host, context), ...staged.filter((path) => path !== '')]
-  await host.job(jobKey(context, 'discard'), { argv }, { signal: context.signal })
+async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
+  // Released versions had one directory for all hosts of a machine.
+  const copies = [receivedIn(host, context), `${host.workDir}/restore/${plainName(context.run.key)}`]
+  const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
+  await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }
 
-/** Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. */
+/**
+ * Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. Several
+ * hosts of the inventory may be one machine.
+ */
 export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
-  return `${host.workDir}/restore/${plainName(run.key)}`
+  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
 }
 
 async function decryption({ name, backup }: Cluster, path: string): Promise<Transform | undefined> {
   if (!path.endsWith('.age')) return undefined
   if (backup?.identity !== undefined) return decryptedWith(backup.identity)
-  throw new InputError(
+  throw new RefusedError(
     `${path} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
+    { precondition: 'snapshot-decryptable' },
   )
 }
 

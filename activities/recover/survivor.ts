@@ -1,17 +1,20 @@
-import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { aloneOn } from '../../dsl/inventory/cluster-model.ts'
 import { clientUrl, peerUrl } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { loginOf } from '../backup/etcdctl-access.ts'
-import { freeFunction, plainName } from '../host/files/shell-functions.ts'
+import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
+import { plainName } from '../host/files/shell-functions.ts'
 import { snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
 import { dataDirectories } from '../host/files/data-directories.ts'
-import { refuseLogElsewhere } from '../etcd/config/logs-elsewhere.ts'
-import { ActionError, RefusedError } from '../common/failure.ts'
+import { scratchOn } from '../host/files/places.ts'
+import { ownerOnHost } from '../host/look/owner.ts'
+import { entryFunctions } from '../host/look/place-functions.ts'
+import { ActionError } from '../common/failure.ts'
 import { clusterNamed, layoutOn, memberOn } from '../common/look-up.ts'
 import { acknowledgeUnreachable } from '../etcd/guard/acknowledge.ts'
-import { refuseUnfenced, refuseWhereQuorumIsKept } from './fence.ts'
+import { othersFenced } from './fence.ts'
+import { logInPlace, programsInstalled, runbookForLoss } from './preconditions.ts'
+import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
 import { runThrowaway } from './throwaway.ts'
 import { throwawayFacts } from './throwaway-answers.ts'
 import { throwawayReport } from './throwaway-script.ts'
@@ -39,7 +42,7 @@ type Input = z.output<typeof input>
 export const survivorTry = defineAction({
   name: 'survivor.try',
   title: "try a survivor's data",
-  doc: 'Copies the data directory of a stopped member, starts a throw-away etcd with the copy and --force-new-cluster on loopback, and reports its data. Takes a verified snapshot and removes the copy. Does not change the data directory. Refuses while a process has the database open, or if the disk has no room for the copy.',
+  doc: 'Copies the data directory of a stopped member, starts a throw-away etcd with the copy and --force-new-cluster on loopback, and reports its data. Takes a verified snapshot and removes the copy. Does not change the data directory.',
   effect: 'change',
   input,
   ...shared,
@@ -51,9 +54,17 @@ export const survivorTry = defineAction({
     sha256: z.string().describe('SHA-256 of the whole snapshot'),
   }),
   timeoutMs: limitMs,
+  preconditions: [
+    loginReadable,
+    logInPlace,
+    memberData,
+    survivorStopped,
+    programsInstalled,
+    roomForCopy('try'),
+  ],
   run: async (asked, context) => {
     const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
-    const copy = `${dirname(data.path)}/.quorate-try-${context.run.key}`
+    const copy = await scratchOn(host, layout, 'try', context.run)
     const file = plainName(`${asked.cluster}-survivor-${asked.host}-${context.run.key}.db`)
     const path = `${host.workDir}/backups/${file}`
     const words = [data.path, copy, name, path, ...log]
@@ -68,7 +79,8 @@ export const survivorTry = defineAction({
     })
     const { members: _, ...seen } = throwawayFacts(lines, asked.host)
     const { hash, sizeBytes, sha256, revision } = snapshotFacts(lines, asked.host)
-    if (revision !== seen.revision) {
+    // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
+    if (Math.max(1, revision) !== seen.revision) {
       throw new ActionError(
         `The copy of ${data.path} on ${asked.host} had revision ${seen.revision}, and its snapshot has ${revision}. Something wrote to the copy: find out what runs there, then retry.`,
       )
@@ -80,7 +92,7 @@ export const survivorTry = defineAction({
 export const survivorForce = defineAction({
   name: 'survivor.force',
   title: "make a new cluster of one from a survivor's data",
-  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URL from the inventory and stops etcd. Keeps a copy of the former data directory beside it. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever. Refuses unless every other host is proven to be fenced.",
+  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URL from the inventory and stops etcd. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
   effect: 'destroy',
   ...shared,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
@@ -92,17 +104,24 @@ export const survivorForce = defineAction({
   }),
   timeoutMs: limitMs,
   foresees: ({ host }, model) => aloneOn(model, host),
+  preconditions: [
+    runbookForLoss,
+    loginReadable,
+    logInPlace,
+    memberData,
+    survivorStopped,
+    othersFenced,
+    programsInstalled,
+    roomForCopy('before-force'),
+  ],
   run: async (asked, context) => {
     const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
-    refuseWhereQuorumIsKept(context)
-    await refuseUnfenced(context, {
-      cluster: asked.cluster,
-      but: asked.host,
-      acknowledged: asked.acknowledgeUnreachable,
-    })
-    const kept = `${dirname(data.path)}/.quorate-before-force-${context.run.key}`
+    const [kept, owner] = await Promise.all([
+      scratchOn(host, layout, 'before-force', context.run),
+      ownerOnHost(host, layout),
+    ])
     const id = data.identity?.memberId ?? ''
-    const words = [data.path, kept, name, id, peerUrl(layout), clientUrl(layout), ...log]
+    const words = [data.path, kept, name, id, peerUrl(layout), clientUrl(layout), owner, ...log]
     const lines = await runThrowaway(context, {
       host,
       layout,
@@ -130,41 +149,32 @@ export const survivorForce = defineAction({
   },
 })
 
-/** Returns a member's data directory and what a throw-away etcd needs for it. Refuses while a process may use the data. */
+/** Returns a member's data directory and what a throw-away etcd needs for it. */
 async function stoppedMember({ cluster: clusterName, host: on }: Input, context: ActionContext) {
   const cluster = clusterNamed(context.inventory, clusterName)
   const layout = layoutOn(cluster, on)
-  // The throw-away etcd writes its name into the membership.
-  const name = memberOn(cluster, on)
-  if (name === undefined)
-    throw new RefusedError(
-      `${on} has no member of ${clusterName} in the inventory, so the owner of its data is unknown.`,
-    )
-  const login = await loginOf(cluster)
-  await refuseLogElsewhere(context, cluster, [on])
+  const name = memberOn(cluster, on) ?? on
   const host = context.host(on)
   const { inPlace: data } = await dataDirectories(host, layout)
-  if (!data?.identity) throw new RefusedError(`${layout.dataDir} on ${on} has no data of a member.`)
-  if (data.open !== 'no') {
-    const state = data.open === 'yes' ? 'is in use' : 'may be in use (the host cannot tell)'
-    throw new RefusedError(`${layout.dataDir} on ${on} ${state}. Stop etcd there first.`)
-  }
+  if (!data) throw new ActionError(`${layout.dataDir} on ${on} has vanished. Find out who removed it.`)
   const log = layout.walDir === undefined ? [] : [data.log]
-  return { host, layout, name, data, log, login }
+  return { host, layout, name, data, log, login: await loginOf(cluster) }
 }
 
 /**
- * Shell function that copies a data directory. Arguments: data directory, target, and the directory of a separate log,
- * which the copy gets in its usual place. Checks the free space first, because etcd dies when the disk is full.
+ * Shell function that copies the data of a directory. Arguments: data directory, target, and the directory of a separate
+ * log, which the copy gets in its usual place. It follows links, or etcd would write through them to the original.
  */
-export const copyFunction = String.raw`
-${freeFunction}
+export const copyFunction = String.raw`${entryFunctions}
+copy_data() {
+  mkdir -p "$2" || return 1
+  for entry in "$1"/* "$1"/.*; do
+    ! is_data "$entry" || [ "$entry" = "$3" ] || cp -RLp "$entry" "$2/" || return 1
+  done
+}
 copy_directory() {
-  need=$(du -skc "$1" ${'$'}{3:+"$3"} | tail -n 1 | cut -f 1)
-  free=$(free_kib "$(dirname "$2")")
-  [ "$free" -gt "$need" ] || fail "there is no room for a copy of $1: it needs $need KiB, and $free KiB are free"
-  rm -rf "$2" && cp -Rp "$1" "$2" || fail "$1 could not be copied to $2"
-  [ -z "$3" ] || cp -Rp "$3" "$2/member/wal" || fail "$3 could not be copied to $2"
+  rm -rf "$2" && copy_data "$1" "$2" "$3" || fail "$1 could not be copied to $2"
+  [ -z "$3" ] || { rm -rf "$2/member/wal" && copy_data "$3" "$2/member/wal"; } || fail "$3 could not be copied to $2"
 }
 `
 
@@ -188,23 +198,25 @@ mv "$snapshot.unverified" "$snapshot" || exit 1
 `
 
 /**
- * Arguments: data directory, path for the copy, member's name, member's ID, peer URL, client URL, directory of a separate
- * log. The copy gets its final name once it is complete, so a retry never replaces it with changed data.
+ * Arguments: data directory, path for the copy, member's name, member's ID, peer URL, client URL, owner or "", directory
+ * of a separate log. The copy gets its final name once it is complete, so a retry never replaces it with changed data.
  */
 const forceScript = String.raw`
 ${throwawayReport}
 ${copyFunction}
-data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 log=$7
+data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 owner=$7 log=$8
 throwaway_clean() { rm -rf "$kept.part"; }
 throwaway_begin
 if [ ! -d "$kept" ]; then
   copy_directory "$data" "$kept.part" "$log"
   mv "$kept.part" "$kept" || exit 1
 fi
+give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; } || fail "$data could not be given to $owner"
 throwaway_start "$data" "$name" --force-new-cluster ${'$'}{log:+--wal-dir="$log"}
 throwaway_report
 echo mended
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
 throwaway_report
 throwaway_stop
+[ -z "$log" ] || give "$log" "$throwaway_ids"
 `

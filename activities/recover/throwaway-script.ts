@@ -1,6 +1,11 @@
+import { giveFunction } from '../host/files/scripts.ts'
 import { ownerFunction } from '../host/files/shell-functions.ts'
+import { entryFunctions } from '../host/look/place-functions.ts'
 import { portState } from '../host/look/ports.ts'
 import { stampFunction } from '../host/ssh/job-script.ts'
+
+/** Begins the last line of a script whose etcd has ended. The line before it is the fatal one of etcd's log. */
+export const didNotStart = 'a throw-away etcd did not start with'
 
 /**
  * Shell functions (POSIX sh) for a throw-away etcd. It runs for a moment as the owner of its data, on loopback, on its own
@@ -19,7 +24,7 @@ import { stampFunction } from '../host/ssh/job-script.ts'
 export const throwawayFunctions = String.raw`
 ${portState}
 ${stampFunction}
-${ownerFunction}
+${ownerFunction}${entryFunctions}${giveFunction}
 fail() { echo "$1" >&2; exit 85; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 throwaway_pid=
@@ -81,11 +86,19 @@ as_owner() {
   exec "$@"
 }
 
+# Prints the numeric USER:GROUP that etcd has run as with a data directory. etcd has created the database, and
+# somebody else perhaps the directory.
+ids_of() { if [ -f "$1/member/snap/db" ]; then owner_of "$1/member/snap/db"; else owner_of "$1"; fi; }
+
 throwaway_start() {
   throwaway_data=$1
   throwaway_name=$2
   shift 2
-  throwaway_ids=$(owner_of "$throwaway_data")
+  throwaway_ids=$(ids_of "$throwaway_data")
+  give "$throwaway_data" "$throwaway_ids" || fail "$throwaway_data could not be given to its owner"
+  # A copy may lie in a directory that only root can enter.
+  throwaway_user=$throwaway_ids
+  (as_owner "$throwaway_ids" test -w "$throwaway_data") || throwaway_user=0:0
   attempts=0
   while :; do
     throwaway_client=$(free_port) && throwaway_peer=$(free_port) || exit 85
@@ -94,9 +107,9 @@ throwaway_start() {
     throwaway_serves && return
     attempts=$((attempts + 1))
     if grep -q 'address already in use' "$mark.log" && [ "$attempts" -lt 5 ]; then continue; fi
-    grep '^panic:' "$mark.log" | head -n 1 >&2
-    tail -n 12 "$mark.log" | cut -c 1-400 >&2
-    fail "a throw-away etcd on $throwaway_data did not start to serve requests"
+    { grep -E '^(\{"level":"(fatal|panic)"|panic: |fatal error: )' "$mark.log" || tail -n 1 "$mark.log"; } |
+      head -n 1 | cut -c 1-1000 >&2
+    fail "${didNotStart} $throwaway_data"
   done
 }
 
@@ -106,7 +119,7 @@ unset_settings() { for setting in $(env | sed -n 's/^\(ETCD_[A-Z0-9_]*\)=.*/\1/p
 throwaway_launch() {
   unset_settings
   (
-    as_owner "$throwaway_ids" "$bin/etcd" --name "$throwaway_name" --data-dir "$throwaway_data" \
+    as_owner "$throwaway_user" "$bin/etcd" --name "$throwaway_name" --data-dir "$throwaway_data" \
       --listen-client-urls "$throwaway_url" \
       --listen-peer-urls "http://127.0.0.1:$throwaway_peer" \
       --initial-advertise-peer-urls "http://127.0.0.1:$throwaway_peer" \
@@ -156,7 +169,7 @@ throwaway_stop() {
   wait "$throwaway_pid" 2>/dev/null
   throwaway_pid=
   kill "$throwaway_watch" 2>/dev/null
-  [ "$(id -u)" -ne 0 ] || [ ! -d "$throwaway_data" ] || chown -R "$throwaway_ids" "$throwaway_data"
+  [ "$(id -u)" -ne 0 ] || [ ! -d "$throwaway_data" ] || give "$throwaway_data" "$throwaway_ids"
   rm -f "$mark"
 }
 `

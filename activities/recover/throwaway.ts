@@ -2,6 +2,7 @@
 // `--force-new-cluster`. That flag must not get into a unit, where it would create a new cluster at every start, and etcd
 // ignores flags beside a YAML file. So this etcd runs as a remote job, without the service manager.
 import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
+import { oneLine } from '../../dsl/text/text.ts'
 import type { ActionContext } from '../action/action.ts'
 import { plainName } from '../host/files/shell-functions.ts'
 import { type EtcdErrorCode, etcdErrorCode, explainEtcd } from '../etcd/client/errors.ts'
@@ -9,7 +10,8 @@ import { ActionError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import { throwawayFunctions } from './throwaway-script.ts'
+import { judgeLog } from '../etcd/managers/exit-cause.ts'
+import { didNotStart, throwawayFunctions } from './throwaway-script.ts'
 
 /** An etcd that runs on a host for a moment: on loopback, on its own ports, without the service manager. */
 export interface Throwaway {
@@ -44,9 +46,24 @@ export async function runThrowaway(context: ActionContext, throwaway: Throwaway)
     const { stdout } = await host.job(key, { argv, stdin: `${login}\n` }, { signal: context.signal })
     return stdout.split('\n').filter(Boolean)
   } catch (error) {
-    if (!(error instanceof JobFailed) || !aboutData.has(etcdErrorCode(error.said))) throw error
-    throw new ActionError(`${explainEtcd(error.said)} ${error.message}`, { cause: error })
+    if (!(error instanceof JobFailed)) throw error
+    const [fatal = '', last = ''] = error.said.split('\n').slice(-2)
+    if (!last.startsWith(didNotStart)) throw error
+    const { line, text } = judgeLog(fatal)
+    const cause = line === '' ? `Its log ends with "${oneLine(fatal, 300)}".` : text
+    const hint = aboutData.has(etcdErrorCode(fatal)) ? ` ${explainEtcd(fatal)}` : ''
+    throw new ActionError(`On ${host.name}, ${last}. ${cause}${hint}`, { cause: error })
   }
+}
+
+/** Returns true if an earlier try of this step has started a throw-away etcd, which may still run. */
+export async function isThrowawayNoted(
+  context: ActionContext,
+  host: RemoteHost,
+  part: string,
+): Promise<boolean> {
+  const argv = ['test', '-f', `${host.workDir}/throwaway/${plainName(jobKey(context, part))}`]
+  return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }
 
 /** The errors that the data causes. The explanations of all others assume a member that runs under the service manager. */

@@ -1,8 +1,10 @@
 import { z } from 'zod'
+import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { type DataPlace, logApart, logWithin } from './names.ts'
-import { newestSegment } from './scripts.ts'
+import { entryFunctions } from '../look/place-functions.ts'
+import { movingMark, newestSegment } from './scripts.ts'
 import { pythonFunction } from './shell-functions.ts'
 import { type Identity, readIdentity } from './wal-head.ts'
 
@@ -11,11 +13,16 @@ export interface DataDirectory {
   readonly path: string
   /** The directory of its write-ahead log. */
   readonly log: string
-  /** The IDs of its member and cluster. Missing if it has no readable log. */
+  /** The IDs of its member and cluster. Missing if it has no readable log, or is `partial`. */
   readonly identity?: Identity
   /** `yes` if a process has its database open. */
   readonly open: 'yes' | 'no' | 'unknown'
+  /** It is known to have no data. `lost+found` and Quorate's own copies in it are no data. */
   readonly empty: boolean
+  /** Why its content is unknown, as a sentence. */
+  readonly unreadable?: string
+  /** A move was interrupted, so a part of the data is in another directory. */
+  readonly partial?: true
 }
 
 /** The end of a write-ahead log. Logs only grow, so the longer one of two copies is newer. */
@@ -29,11 +36,11 @@ export interface LogEnd {
 export interface DataDirectories {
   /** The directory that etcd uses. */
   readonly inPlace?: DataDirectory
-  /** Directories that Quorate set aside or has not activated yet: `DATADIR.quorate-…`. */
+  /** Directories that Quorate set aside or has not activated yet: `DATADIR.quorate-…` or `DATADIR/.quorate-…`. */
   readonly aside: readonly DataDirectory[]
 }
 
-/** Finds etcd's data directory on a host, and the directories that Quorate keeps beside it. */
+/** Finds etcd's data directory on a host, and the directories that Quorate keeps beside or inside it. */
 export async function dataDirectories(host: RemoteHost, place: DataPlace): Promise<DataDirectories> {
   const { dataDir } = place
   const exited = await host.exec({
@@ -45,9 +52,27 @@ export async function dataDirectories(host: RemoteHost, place: DataPlace): Promi
   })
   if (exited.code !== 0)
     throw new ActionError(`${dataDir} on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  const found = exited.stdout.split('\n').filter(Boolean).map(parseLine)
+  const found = exited.stdout
+    .split('\n')
+    .filter(Boolean)
+    .map((text) => parseLine(text, host.name))
   const inPlace = found.find(({ path }) => path === dataDir)
   return { ...(inPlace && { inPlace }), aside: found.filter(({ path }) => path !== dataDir) }
+}
+
+/** Tells whether the data directory of a host has data. */
+export function hasData({ inPlace }: DataDirectories, host: string): Answer {
+  if (inPlace?.unreadable !== undefined) return unknown(inPlace.unreadable)
+  return inPlace && !inPlace.empty ? yes : no(`${host} has no data.`)
+}
+
+/** Tells whether no process has the database in the data directory open. */
+export function isClosed({ inPlace }: DataDirectories, host: string): Answer {
+  if (!inPlace || inPlace.open === 'no') return yes
+  const where = `${inPlace.path} on ${host}`
+  if (inPlace.open === 'yes')
+    return no(`${where} is in use: a process has its database open. Stop etcd there first.`)
+  return unknown(inPlace.unreadable ?? `It is unknown whether ${where} is in use: install flock there.`)
 }
 
 /** Finds the end of the log in a directory. Reads its newest segment. */
@@ -77,14 +102,20 @@ const line = z.tuple([
   z.string(),
   z.string(),
   z.enum(['yes', 'no', 'unknown']),
-  z.enum(['empty', 'filled']),
+  z.enum(['empty', 'filled', 'partial']),
+  z.string(),
   z.string().regex(/^[0-9a-f]*$/),
 ])
 
-function parseLine(text: string): DataDirectory {
-  const [path, log, open, filled, head] = line.parse(text.split('\t'))
+function parseLine(text: string, host: string): DataDirectory {
+  const [path, log, open, content, hidden, head] = line.parse(text.split('\t'))
+  if (hidden !== '') {
+    const unreadable = `It is unknown whether ${path} on ${host} has data, because ${hidden} cannot be read. Check that its disk is mounted, and that the SSH user may read it or has ssh.sudo in the inventory.`
+    return { path, log, open: 'unknown', empty: false, unreadable }
+  }
+  if (content === 'partial') return { path, log, open, empty: false, partial: true }
   const identity = readIdentity(Buffer.from(head, 'hex'))
-  return { path, log, open, empty: filled === 'empty', ...(identity && { identity }) }
+  return { path, log, open, empty: content === 'empty', ...(identity && { identity }) }
 }
 
 /**
@@ -93,7 +124,8 @@ function parseLine(text: string): DataDirectory {
  * That test takes the lock for a moment. Tests take turns by a lock on the directory, or one would take the other for etcd.
  * Arguments: data directory, path of the log within it, directory of a log outside of it or "".
  */
-const listScript = String.raw`${newestSegment}
+const listScript = String.raw`${newestSegment}${entryFunctions}
+data=$1 within=$2 apart=$3
 opened() {
   db=$1/member/snap/db
   [ -f "$db" ] || { echo no; return; }
@@ -107,16 +139,45 @@ opened() {
   else echo unknown; return; fi 9<"$1/member/snap"
   case $? in 0) echo no ;; 1) echo yes ;; *) echo unknown ;; esac
 }
-for path in "$1" "$1".quorate-*; do
-  log=$path$2
-  if [ -n "$3" ] && { [ "$path" = "$1" ] || [ -d "$3${'$'}{path#"$1"}" ]; }; then log=$3${'$'}{path#"$1"}; fi
-  newest_in "$log"
-  [ -e "$path" ] || [ -L "$path" ] || [ -n "$newest" ] || continue
+# Fails and sets "hidden" if something keeps a path from being read. A name that is listed and does not exist is a link
+# to nothing, or a file system that has failed.
+is_visible() {
+  hidden=$1
+  while [ -n "$hidden" ] && [ ! -e "$hidden" ]; do
+    for listed in "$hidden"*; do [ "$listed" != "$hidden" ] || return 1; done
+    hidden=${'$'}{hidden%/*}
+  done
+  if [ -d "$hidden" ]; then
+    [ -x "$hidden" ] || return 1
+    [ "$hidden" != "$1" ] || ls "$1/." >/dev/null 2>&1 || return 1
+  fi
+  hidden=
+}
+tell() {
+  is_visible "$1" && is_visible "$1/member/snap" && is_visible "$2"
+  newest_in "$2"
+  [ -z "$newest" ] || [ -r "$newest" ] || hidden=$newest
+  [ -e "$1" ] || [ -n "$newest$hidden$3" ] || return 0
   head=
   [ -z "$newest" ] || head=$(dd if="$newest" bs=1024 count=1 2>/dev/null | od -An -v -tx1 | tr -d ' \n')
-  filled=filled
-  [ ! -d "$path" ] || [ -n "$newest" ] || [ -n "$(ls -A "$path")" ] || filled=empty
-  printf '%s\t%s\t%s\t%s\t%s\n' "$path" "$log" "$(opened "$path")" "$filled" "$head"
+  content=filled
+  [ ! -d "$1" ] || [ -n "$newest" ] || holds_data "$1" || content=empty
+  for mark in "$1/${movingMark}" "$2/${movingMark}" "$1"/.quorate-*/${movingMark} "$2"/.quorate-*/${movingMark}; do
+    [ ! -e "$mark" ] || content=partial
+  done
+  printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$1" "$2" "$(opened "$1")" "$content" "$hidden" "$head"
+}
+tell "$data" "${'$'}{apart:-$data$within}"
+for path in "$data".quorate-* "$data"/.quorate-*; do
+  suffix=${'$'}{path#"$data"}
+  suffix=${'$'}{suffix#/}
+  find_kept "$data" "$suffix" && [ "$kept_dir" = "$path" ] || continue
+  if [ -n "$apart" ] && find_kept "$apart" "$suffix"; then tell "$path" "$kept_dir"; else tell "$path" "$path$within"; fi
+done
+[ -z "$apart" ] || for path in "$apart".quorate-* "$apart"/.quorate-*; do
+  suffix=${'$'}{path#"$apart"}
+  suffix=${'$'}{suffix#/}
+  [ ! -d "$path" ] || find_kept "$data" "$suffix" || tell "$data$suffix" "$path" always
 done
 exit 0
 `

@@ -36,14 +36,24 @@ export function whyNotAlike(from: Placed, to: Placed): string {
   return `According to the inventory, the log is in ${logOf(from.place)} on ${from.host} and in ${logOf(to.place)} on ${to.host}. Give both hosts a walDir outside of the data directory, or the same path within it.`
 }
 
-/** Returns the path where a run builds a new data directory: beside the final path, on the same file system. */
+/** Returns the end of the path at which a run builds a new data directory. */
+export const stagingSuffix = (run: Pick<RunIdentity, 'key'>): string => `.quorate-${run.key}`
+
+/** Returns the path beside the data directory at which a run builds a new one. */
 export function stagingPath(dataDir: string, run: Pick<RunIdentity, 'key'>): string {
-  return `${dataDir}.quorate-${run.key}`
+  return `${dataDir}${stagingSuffix(run)}`
 }
 
-/** Returns the prefix of the directories that a run sets aside. The time in UTC follows it. */
-export function asidePrefix(dataDir: string, run: Pick<RunIdentity, 'key'>): string {
-  return `${stagingPath(dataDir, run)}-`
+/** Returns how the suffixes of the directories begin that a run sets aside. The time in UTC follows. */
+export const asidePrefix = (run: Pick<RunIdentity, 'key'>): string => `${stagingSuffix(run)}-`
+
+/** Returns the suffix of a copy beside or inside a data directory. */
+export const suffixOf = (dataDir: string, path: string): string =>
+  path.slice(dataDir.length).replace(/^\//, '')
+
+/** Returns the arguments of the scripts that move a data directory. `note` is a file in the work directory, or "". */
+export function moveWords(place: DataPlace, suffix: string, note = ''): readonly string[] {
+  return [place.dataDir, logApart(place) ?? '', suffix, note]
 }
 
 /** Returns the arguments of `setAsideScript`. `note` is a file to delete, or "". */
@@ -52,13 +62,5 @@ export function setAsideWords(
   run: Pick<RunIdentity, 'key'>,
   note: string,
 ): readonly string[] {
-  const prefix = asidePrefix(place.dataDir, run)
-  return [place.dataDir, prefix, note, ...logWords(place, place.dataDir, prefix)]
-}
-
-/**
- * Returns the old and the new path of a log outside of the data directory, for scripts that rename both. Else "" twice.
- */
-export function logWords(place: DataPlace, from: string, to: string): readonly [string, string] {
-  return logApart(place) === undefined ? ['', ''] : [logOf(place, from), logOf(place, to)]
+  return moveWords(place, asidePrefix(run), note)
 }

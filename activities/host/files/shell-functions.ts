@@ -20,7 +20,7 @@ free_kib() { df -Pk "$1" | awk 'NR > 1 { for (i = 2; i <= NF; i++) if ($i ~ /^[0
 
 /** Shell function `owner_of FILE`: prints the numeric `USER:GROUP` of a file. */
 export const ownerFunction = String.raw`
-owner_of() { ls -ldn "$1" | { read -r _ _ user group _; echo "$user:$group"; }; }
+owner_of() { ls -ldnL "$1" | { read -r _ _ user group _; echo "$user:$group"; }; }
 `
 
 /** Replaces the characters that file names and shell patterns should not contain. */

@@ -1,6 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+import { placeFunctions } from './place-functions.ts'
 import { diskFunctions } from './disk.ts'
 
 /** Facts about a host that matter for running etcd there. */
@@ -13,7 +14,7 @@ export interface HostFacts {
   readonly etcdutl?: string
   /** The free space on the disk of the data directory. */
   readonly freeBytes: number
-  /** The parent directory of the data directory. */
+  /** The directory for new data: the parent of the data directory, or that itself if it cannot be renamed. */
   readonly parent: 'writable' | 'readOnly' | 'absent'
   /** Quorate's own directory, or its nearest existing parent. */
   readonly workDir: 'writable' | 'readOnly'
@@ -29,6 +30,11 @@ export async function hostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayou
   const system = facts.get('system')
   if (exited.code !== 0 || !system)
     throw new ActionError(`${host.name} could not be inspected: ${whyFailed(exited)}.`)
+  const freeKiB = facts.get('freeKiB') ?? ''
+  if (!/^\d+$/.test(freeKiB))
+    throw new ActionError(
+      `The free space for ${dataDir} on ${host.name} could not be read: ${whyFailed(exited)}.`,
+    )
   const parent = facts.get('parent')
   const [etcd, etcdctl, etcdutl] = ['etcd', 'etcdctl', 'etcdutl'].map((name) => facts.get(name))
   return {
@@ -36,17 +42,17 @@ export async function hostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayou
     ...(etcd && { etcd }),
     ...(etcdctl && { etcdctl }),
     ...(etcdutl && { etcdutl }),
-    freeBytes: Number(facts.get('freeKiB') ?? 0) * 1024,
+    freeBytes: Number(freeKiB) * 1024,
     parent: parent === 'writable' || parent === 'readOnly' ? parent : 'absent',
     workDir: facts.get('workDir') === 'writable' ? 'writable' : 'readOnly',
   }
 }
 
-/** Returns the size of a directory on disk in bytes. */
+/** Returns the size on disk of the data in a directory, in bytes. */
 export async function diskUsage(host: RemoteHost, path: string): Promise<number> {
   const exited = await host.exec({
     reads: true,
-    argv: ['du', '-sk', '--', path],
+    argv: ['sh', '-c', `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`, 'sh', path],
     privileged: true,
     timeoutMs: 60_000,
   })
@@ -84,13 +90,13 @@ async function measureClock(host: RemoteHost): Promise<ClockOffset> {
 /** Prints seconds and nanoseconds. A `date` without nanoseconds prints other text for `%N`. */
 const clockScript = `date +%s.%N`
 
-const factsScript = String.raw`${diskFunctions}
+const factsScript = String.raw`${diskFunctions}${placeFunctions}
 version() { "$1" $2 2>/dev/null </dev/null | sed -n 's/.*[Vv]ersion: *v\{0,1\}\([0-9][0-9.]*[^ ]*\).*/\1/p' | head -n 1; }
 echo "system=$(uname -s) $(uname -m)"
 echo "etcd=$(version "$2/etcd" --version)" &
 echo "etcdctl=$(ETCDCTL_API=3 version "$2/etcdctl" version)" &
 echo "etcdutl=$(version "$2/etcdutl" version)" &
-parent=$(dirname "$1")
+parent=$(home_of "$1")
 if [ ! -d "$parent" ]; then echo parent=absent; elif [ -w "$parent" ]; then echo parent=writable; else echo parent=readOnly; fi
 echo "freeKiB=$(disk_of "$parent" | cut -d ' ' -f 2)"
 if [ -w "$(existing "$3")" ]; then echo workDir=writable; else echo workDir=readOnly; fi
