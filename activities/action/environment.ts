@@ -1,5 +1,5 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { createEtcdPool, type EtcdPool } from '../etcd/client/pool.ts'
+import { createEtcdPool, type EtcdPool, type OwnHosts } from '../etcd/client/pool.ts'
 import { type Allowed, allowedAddresses } from '../http/allowed.ts'
 import { createHttp, type SendHttp } from '../http/client.ts'
 import type { ClusterKind } from './kind.ts'
@@ -35,20 +35,30 @@ export interface EnvironmentOptions {
   readonly kinds?: ReadonlyMap<string, ClusterKind>
 }
 
+/** Lets an etcd client ask members from their own hosts. While the inventory is invalid, the last valid one counts. */
+export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>): OwnHosts {
+  let last: Inventory | undefined
+  return async (name) => {
+    last = await environment.inventory().catch(() => last)
+    return last && Object.hasOwn(last.hosts, name) ? environment.hosts(last).ownHost(name, last) : undefined
+  }
+}
+
 export function createEnvironment(options: EnvironmentOptions): Environment {
   const { loadInventory, record, recordWaitMs, ssh = {}, http = allowedAddresses(undefined) } = options
-  const etcd = createEtcdPool()
   const pools = new Map<string, Hosts>()
+  const hosts = (inventory: Inventory): Hosts => {
+    const key = JSON.stringify(inventory.hosts)
+    const pool = pools.get(key) ?? createHosts(inventory, ssh)
+    pools.set(key, pool)
+    return pool
+  }
+  const etcd = createEtcdPool(ownHostsOf({ inventory: loadInventory, hosts }))
   return {
     inventory: loadInventory,
     record: redactedRecord(record),
     recordWaitMs,
-    hosts(inventory) {
-      const key = JSON.stringify(inventory.hosts)
-      const pool = pools.get(key) ?? createHosts(inventory, ssh)
-      pools.set(key, pool)
-      return pool
-    },
+    hosts,
     etcd,
     http: createHttp(http),
     kinds: options.kinds ?? new Map(),

@@ -24,7 +24,7 @@ function spied() {
       return {}
     },
   })
-  const cluster: EtcdCluster = { name: 'c', hosts: ['h1'], endpoint: () => endpoint }
+  const cluster: EtcdCluster = { name: 'c', hosts: ['h1'], get: async () => '', endpoint: () => endpoint }
   const record = changeRecord()
   return {
     reached,

@@ -108,6 +108,7 @@ export function previewCluster(cluster: EtcdCluster, record: ChangeRecord): Etcd
   return {
     name: cluster.name,
     hosts: cluster.hosts,
+    get: (host, url, options) => cluster.get(host, url, options),
     endpoint: (host) => previewEndpoint(cluster.endpoint(host), record),
   }
 }
@@ -126,6 +127,8 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
   return {
     host,
     url,
+    route: () => endpoint.route(),
+    clusterVersion: (options) => endpoint.clusterVersion(options),
     status: (options) => endpoint.status(options),
     members: (linearizable, options) => endpoint.members(linearizable, options),
     readThroughQuorum: (options) => endpoint.readThroughQuorum(options),

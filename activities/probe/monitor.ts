@@ -4,7 +4,7 @@ import { type Availability, availabilityIn } from '../../dsl/inventory/availabil
 import { type ClusterStatus, clusterStatusIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../workflows/contract/ports.ts'
-import type { Environment } from '../action/environment.ts'
+import { type Environment, ownHostsOf } from '../action/environment.ts'
 import { readingContext } from '../execute/reading-context.ts'
 import { createEtcdPool } from '../etcd/client/pool.ts'
 import { asJson } from '../common/as-json.ts'
@@ -33,7 +33,7 @@ export async function monitorCluster(
   attempt: MonitorAttempt,
 ): Promise<Availability | null> {
   const { cluster: name, run, probe } = request
-  const pool = createEtcdPool()
+  const pool = createEtcdPool(ownHostsOf(environment))
   const clusterNow = async () => clusterNamed(await environment.inventory(), name)
   const context: MonitorContext = { pool, signal: attempt.signal, clusterNow }
   let sight: ClusterStatus | undefined = clusterStatusIn(attempt.said)

@@ -53,10 +53,10 @@ export function startProbe(options: ProbeOptions): Probe {
   const sendNext = (kind: RequestKind): void => {
     const next = nextIndex[kind] % endpoints.length
     const inTurn = [...endpoints.slice(next), ...endpoints.slice(0, next)]
-    const endpoint = inTurn.find(({ url }) => !pending.has(`${kind} ${url}`))
+    const endpoint = inTurn.find(({ host }) => !pending.has(`${kind} ${host}`))
     if (endpoint === undefined) return
     nextIndex[kind] = endpoints.indexOf(endpoint) + 1
-    const name = `${kind} ${endpoint.url}`
+    const name = `${kind} ${endpoint.host}`
     pending.set(
       name,
       send(kind, endpoint).finally(() => void pending.delete(name)),

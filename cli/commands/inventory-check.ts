@@ -9,7 +9,8 @@ export const inventoryCheck: Command = {
   usage: '[CLUSTER] [--inventory FILE]',
   summary: 'compare the inventory with the hosts and members',
   details: `The command reads --inventory, QUORATE_INVENTORY, the inventory of a running \`quorate up\`, or inventory.yaml. It
-changes nothing. Exit code 1 means that something differs, 2 that the file is invalid.`,
+changes nothing. It says whether this machine reaches each member directly or through SSH. Exit code 1 means that
+something differs, 2 that the file is invalid.`,
   flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' } },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
@@ -19,6 +20,7 @@ changes nothing. Exit code 1 means that something differs, 2 that the file is in
     const clusters = chosen(inventory, positionals[0])
     const { createEnvironment } = await import('../../activities/action/environment.ts')
     const { checkInventory } = await import('../../activities/inventory/check.ts')
+    const { describeRoutes, routesOf } = await import('../../activities/inventory/routes.ts')
     const { unrecorded } = await import('../../activities/action/record.ts')
     const { leaving } = await import('../../activities/redact/leaving.ts')
     const actionEnvironment = createEnvironment({
@@ -31,7 +33,10 @@ changes nothing. Exit code 1 means that something differs, 2 that the file is in
           Promise.all(clusters.map((cluster) => checkInventory(actionEnvironment, cluster))),
         )
       ).flat()
-      if (flags.on('json')) terminal.out(JSON.stringify({ inventory: file, clusters, differences }, null, 2))
+      const routes = (await Promise.all(clusters.map((name) => routesOf(actionEnvironment, name)))).flat()
+      if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
+      if (flags.on('json'))
+        terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes }, null, 2))
       else if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no difference from ${file}.`)
       else {
         const { columns } = terminal.size()

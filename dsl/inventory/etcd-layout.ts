@@ -12,6 +12,8 @@ export function etcdLayout(source: InventorySource, cluster: ClusterSource, host
   return {
     scheme: etcd.scheme ?? 'http',
     address: bareAddress(etcd.address ?? source.hosts[host]?.address ?? host),
+    ...(etcd.peerScheme !== undefined && { peerScheme: etcd.peerScheme }),
+    ...(etcd.clientAddress !== undefined && { clientAddress: bareAddress(etcd.clientAddress) }),
     clientPort: etcd.clientPort ?? 2379,
     peerPort: etcd.peerPort ?? 2380,
     // Set-aside copies get a name that begins with this path.

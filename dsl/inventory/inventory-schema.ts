@@ -54,6 +54,12 @@ const etcd = z.strictObject({
     .min(1)
     .describe('The address for peers and clients. Default: the address of the host.')
     .optional(),
+  peerScheme: z.enum(['http', 'https']).describe('The scheme for peers, if it is not "scheme".').optional(),
+  clientAddress: z
+    .string()
+    .min(1)
+    .describe('The address for clients, if it is not "address". A loopback address means the host itself.')
+    .optional(),
   clientPort: port.optional(),
   peerPort: port.optional(),
   dataDir: absolute.optional(),

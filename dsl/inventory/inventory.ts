@@ -89,6 +89,10 @@ export interface EtcdLayout {
   readonly scheme: 'http' | 'https'
   /** The address for peers and clients. Default: the address of the host. */
   readonly address: string
+  /** The scheme of the peer URL, if it is not `scheme`. */
+  readonly peerScheme?: 'http' | 'https'
+  /** The address for clients, if it is not `address`. */
+  readonly clientAddress?: string
   readonly clientPort: number
   readonly peerPort: number
   readonly dataDir: string
@@ -195,8 +199,8 @@ export interface Inventory {
 
 export const noAfterSteps: AfterSteps = { haproxy: [], kubeApiserver: [], hostsFile: [], prometheus: [] }
 
-export const clientUrl = ({ scheme, address, clientPort }: EtcdLayout): string =>
-  `${scheme}://${bracketed(address)}:${clientPort}`
+export const clientUrl = ({ scheme, address, clientAddress = address, clientPort }: EtcdLayout): string =>
+  `${scheme}://${bracketed(clientAddress)}:${clientPort}`
 
-export const peerUrl = ({ scheme, address, peerPort }: EtcdLayout): string =>
-  `${scheme}://${bracketed(address)}:${peerPort}`
+export const peerUrl = ({ scheme, peerScheme = scheme, address, peerPort }: EtcdLayout): string =>
+  `${peerScheme}://${bracketed(address)}:${peerPort}`

@@ -131,8 +131,9 @@ function serveSessions(connection: Connection, login: AuthorizedKey, options: La
     session.on('close', () => open--)
     serveSession(connection, session, login, options)
   })
+  // Without a listener, ssh2 answers that forwarding is prohibited.
+  if (!login.mayForward) return
   connection.on('tcpip', (accept, reject, { destIP, destPort }) => {
-    if (!login.mayForward) return reject()
     const socket = connect({ host: destIP, port: destPort, noDelay: true })
     socket.once('error', () => reject())
     socket.once('connect', () => joinStreams(accept(), socket))

@@ -1,16 +1,10 @@
-import { isIP } from 'node:net'
-import { checkServerIdentity } from 'node:tls'
-import {
-  type ChannelCredentials,
-  Client,
-  credentials,
-  Metadata,
-  type ServiceError,
-  status,
-} from '@grpc/grpc-js'
-import { connectionWords, EtcdError } from './errors.ts'
-import { type EtcdMethod, etcdMethods } from './proto.ts'
+import { type ChannelCredentials, type Client, status } from '@grpc/grpc-js'
+import { type Bridge, bridgeTo } from './bridge.ts'
+import { EtcdError, type Silence } from './errors.ts'
+import { answers, clientFor, trustFor, unary } from './grpc-call.ts'
+import type { Route } from './race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
+import { createWay, type NoWay, partsOf, type Way } from './way.ts'
 
 /** The timeout of one call, and a signal that cancels it. */
 export interface CallOptions {
@@ -23,6 +17,8 @@ export interface Channel {
   call(method: string, request: object, options: ChannelCall): Promise<unknown>
   /** Makes a call that has many answers. */
   stream(method: string, request: object, options: ChannelCall): AsyncIterable<unknown>
+  /** The route of the last connection. */
+  route(): Route | undefined
   close(): void
 }
 
@@ -37,71 +33,207 @@ export interface ChannelTarget {
   readonly url: string
   /** TLS files for https. Without them the client trusts Node's own authorities and sends no certificate. */
   readonly tls?: TlsSource
+  /** Default: only from the worker. */
+  readonly way?: Way
 }
 
 /**
  * Opens a channel to one member's client URL. The first call connects. A call connects again if the TLS files have
  * changed, or if the last connection failed or went silent. It does so at once, without gRPC's two-minute back-off,
- * because callers wait for members to come back. Every call has a deadline, and no call is retried.
+ * because callers wait for members to come back. Every call has a deadline. A short read whose connection fails is
+ * asked once more from the member's own host. A change is never sent twice.
  */
-export function openChannel(target: ChannelTarget): Channel {
-  const { protocol } = new URL(target.url)
-  let current: Connection | undefined
-  const connect = async (): Promise<Connection> => {
-    const material = protocol === 'https:' ? await target.tls?.() : undefined
-    if (current && current.material === material && !current.abandoned) return current
-    // An abandoned connection stays open until its pending calls have ended.
-    if (current && (!current.abandoned || current.pending === 0)) current.client.close()
-    // To load the TLS files takes longer than to learn that a member is still down.
-    const trust = current && current.material === material ? current.trust : trustFor(target.url, material)
-    current = {
+export const openChannel = (target: ChannelTarget): Channel => new MemberChannel(target)
+
+class MemberChannel implements Channel {
+  readonly #target: ChannelTarget
+  readonly #way: Way
+  /** The attempts to connect that are under way. Calls with the same timeout share one. */
+  readonly #opening = new Map<string, Promise<Connection | NoWay>>()
+  #current: Connection | undefined
+  #closed = false
+
+  constructor(target: ChannelTarget) {
+    this.#target = target
+    this.#way = target.way ?? createWay(target.url)
+  }
+
+  route(): Route | undefined {
+    return this.#current?.route
+  }
+
+  close(): void {
+    this.#closed = true
+    if (this.#current) release(this.#current)
+    this.#current = undefined
+  }
+
+  async *stream(method: string, request: object, options: ChannelCall): AsyncGenerator {
+    const used = await this.#connect(method, options, 'any')
+    if ('silence' in used) throw this.#noWayError(method, used, options)
+    used.pending++
+    try {
+      yield* answers({ ...this.#target, client: used.client, method }, request, options)
+    } catch (error) {
+      if (error instanceof EtcdError && error.silence !== undefined) used.abandoned = true
+      throw error
+    } finally {
+      this.#leave(used)
+    }
+  }
+
+  async call(method: string, request: object, options: ChannelCall): Promise<unknown> {
+    const used = await this.#connect(method, options, 'any')
+    if ('silence' in used) throw this.#noWayError(method, used, options)
+    try {
+      return await this.#send(used, method, request, options)
+    } catch (error) {
+      if (!(error instanceof EtcdError) || error.silence !== 'unknown' || !used.abandoned) throw error
+      const brief = error.code === 'unreachable' || options.timeoutMs <= longestRepeatedMs
+      const askedOnHost = used.route !== 'direct' && error.code === 'noAnswerInTime'
+      if (!onlyReads(method, request) || !brief || askedOnHost) throw error
+      const fromHost = await this.#connect(method, options, 'host')
+      if ('silence' in fromHost) throw error.judged(fromHost.silence, fromHost.fromHost)
+      return this.#send(fromHost, method, request, options)
+    }
+  }
+
+  async #send(used: Connection, method: string, request: object, options: ChannelCall): Promise<unknown> {
+    const before = used.answers
+    used.pending++
+    try {
+      const answer = await unary({ ...this.#target, client: used.client, method }, request, options)
+      used.answers++
+      this.#way.noteAnswer(true)
+      return answer
+    } catch (error) {
+      const late = error instanceof EtcdError && error.code === 'noAnswerInTime'
+      if (!late) used.answers++
+      const silent = used.answers === before
+      this.#way.noteAnswer(!silent)
+      if (silent || (error instanceof EtcdError && error.code === 'unreachable')) used.abandoned = true
+      if (!late || used.route === 'direct') throw error
+      throw silent ? error.judged(...(await this.#judgeSilence())) : error.judged('frozen')
+    } finally {
+      this.#leave(used)
+    }
+  }
+
+  /** Connects anew, because a connection through SSH is just as silent when the host has lost its power. */
+  async #judgeSilence(): Promise<[Silence, (string | undefined)?]> {
+    const again = await this.#way.connectFromHost(judgingMs)
+    if ('silence' in again) return [again.silence, again.fromHost]
+    again.stream.resume().destroy()
+    return ['frozen']
+  }
+
+  #leave(used: Connection): void {
+    used.pending--
+    if (used.pending === 0 && used !== this.#current) release(used)
+  }
+
+  async #connect(method: string, options: ChannelCall, from: 'any' | 'host'): Promise<Connection | NoWay> {
+    const { url, tls } = this.#target
+    const material = partsOf(url).secure ? await tls?.() : undefined
+    const usable = this.#usable(material, from)
+    if (usable) return usable
+    const key = `${from} ${options.timeoutMs}`
+    const opening =
+      this.#opening.get(key) ??
+      this.#open(material, options.timeoutMs, from).finally(() => this.#opening.delete(key))
+    this.#opening.set(key, opening)
+    const opened = await unlessAborted(opening, options.signal)
+    if (opened) return opened
+    throw new EtcdError({ ...this.#target, call: method, words: 'Cancelled', grpcCode: status.CANCELLED })
+  }
+
+  #usable(material: TlsMaterial | undefined, from: 'any' | 'host'): Connection | undefined {
+    const current = this.#current
+    if (!current || current.material !== material || current.abandoned) return undefined
+    return current.bridge?.isClosed() || (from === 'host' && current.route === 'direct') ? undefined : current
+  }
+
+  async #open(
+    material: TlsMaterial | undefined,
+    timeoutMs: number,
+    from: 'any' | 'host',
+  ): Promise<Connection | NoWay> {
+    const reached = await (from === 'any'
+      ? this.#way.connect(timeoutMs)
+      : this.#way.connectFromHost(timeoutMs))
+    if ('silence' in reached) return reached
+    const { route, stream } = reached
+    // gRPC cannot take over a socket, so it opens its own.
+    if (route === 'direct') stream.destroy()
+    const bridge = route === 'direct' ? undefined : await bridgeTo(stream)
+    const other = this.#closed ? closedChannel : this.#usable(material, from)
+    if (other) {
+      bridge?.close()
+      return other
+    }
+    const { url } = this.#target
+    const last = this.#current
+    // A replaced connection stays open until its pending calls have ended.
+    if (last?.pending === 0) release(last)
+    // To load the TLS files takes longer than to connect.
+    const trust = last && last.material === material ? last.trust : trustFor(url, material)
+    const client = clientFor(url, trust, bridge?.path)
+    return (this.#current = {
+      client,
+      route,
+      bridge,
       material,
       trust,
-      client: clientFor(target.url, trust),
       pending: 0,
       answers: 0,
       abandoned: false,
-    }
-    return current
+    })
   }
-  return {
-    async *stream(method, request, options) {
-      const used = await connect()
-      used.pending++
-      try {
-        yield* answers({ ...target, client: used.client, method }, request, options)
-      } finally {
-        used.pending--
-        if (used.pending === 0 && used !== current) used.client.close()
-      }
-    },
-    call: async (method, request, options) => {
-      const used = await connect()
-      const { answers } = used
-      used.pending++
-      try {
-        const answer = await unary({ ...target, client: used.client, method }, request, options)
-        used.answers++
-        return answer
-      } catch (error) {
-        const code = error instanceof EtcdError ? error.code : undefined
-        if (code !== 'noAnswerInTime') used.answers++
-        if (code === 'unreachable' || used.answers === answers) used.abandoned = true
-        throw error
-      } finally {
-        used.pending--
-        if (used.pending === 0 && used !== current) used.client.close()
-      }
-    },
-    close() {
-      current?.client.close()
-      current = undefined
-    },
+
+  #noWayError(call: string, { silence, words, fromHost }: NoWay, { timeoutMs }: ChannelCall): EtcdError {
+    const late = words === undefined && silence !== 'refused'
+    return new EtcdError({
+      ...this.#target,
+      call,
+      words: words ?? (late ? `no answer within ${timeoutMs} ms` : 'the connection was refused'),
+      grpcCode: late ? status.DEADLINE_EXCEEDED : status.UNAVAILABLE,
+      silence,
+      fromHost,
+    })
   }
+}
+
+/** A longer read may be slow because it is much work, which is not to be doubled. */
+const longestRepeatedMs = 5000
+const judgingMs = 2000
+const closedChannel: NoWay = { silence: 'unknown', words: 'the worker has closed its connections' }
+
+const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'HashKV', 'Authenticate'])
+
+/** `Alarm` with the action 0 lists the alarms. */
+const onlyReads = (method: string, request: object): boolean =>
+  reads.has(method) || (method === 'Alarm' && 'action' in request && request.action === 0)
+
+/** Returns `undefined` if the signal aborts first. */
+function unlessAborted<Value>(promise: Promise<Value>, signal?: AbortSignal): Promise<Value | undefined> {
+  return new Promise((resolve, reject) => {
+    const abort = () => resolve(undefined)
+    if (signal?.aborted) abort()
+    signal?.addEventListener('abort', abort, { once: true })
+    void promise.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort))
+  })
+}
+
+function release({ client, bridge }: Connection): void {
+  client.close()
+  bridge?.close()
 }
 
 interface Connection {
   readonly client: Client
+  readonly route: Route
+  /** Leads to the member through SSH. Missing for the direct route. */
+  readonly bridge: Bridge | undefined
   readonly material: TlsMaterial | undefined
   readonly trust: ChannelCredentials
   /** The number of calls that wait for an answer. */
@@ -115,110 +247,4 @@ interface Connection {
    *   without a quorum accepts connections but never makes one ready.
    */
   abandoned: boolean
-}
-
-function partsOf(url: string) {
-  const { protocol, host: authority, hostname } = new URL(url)
-  return { authority, address: hostname.replace(/^\[(.*)\]$/, '$1'), secure: protocol === 'https:' }
-}
-
-function clientFor(url: string, trust: ChannelCredentials): Client {
-  const { authority, address, secure } = partsOf(url)
-  return new Client(authority, trust, {
-    'grpc.enable_retries': 0,
-    'grpc.enable_http_proxy': 0,
-    'grpc.use_local_subchannel_pool': 1,
-    'grpc.initial_reconnect_backoff_ms': 50,
-    'grpc.max_reconnect_backoff_ms': 250,
-    'grpc.keepalive_time_ms': 10_000,
-    'grpc.keepalive_timeout_ms': 5000,
-    'grpc.max_receive_message_length': 16 * 1024 * 1024,
-    // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.
-    ...(secure && isIP(address) !== 0 && { 'grpc.ssl_target_name_override': 'etcd' }),
-  })
-}
-
-function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = {}): ChannelCredentials {
-  const { address, secure } = partsOf(url)
-  if (!secure) return credentials.createInsecure()
-  return credentials.createSsl(ca ?? null, key ?? null, cert ?? null, {
-    checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
-  })
-}
-
-interface Call extends ChannelTarget {
-  readonly client: Client
-  readonly method: string
-}
-
-const methods = etcdMethods()
-
-/** Returns the arguments that every kind of call has. */
-function argumentsOf({ method }: Call, request: object, { timeoutMs, token }: ChannelCall) {
-  const { path, requestSerialize, responseDeserialize } = methodNamed(method)
-  const metadata = new Metadata()
-  if (token !== undefined) metadata.set('token', token)
-  const options = { deadline: Date.now() + timeoutMs }
-  return [path, requestSerialize, responseDeserialize, request, metadata, options] as const
-}
-
-/** Cancels a call when the signal aborts. Returns a function that ends this. */
-function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }): () => void {
-  const cancel = () => call.cancel()
-  if (signal?.aborted) cancel()
-  else signal?.addEventListener('abort', cancel, { once: true })
-  return () => signal?.removeEventListener('abort', cancel)
-}
-
-async function* answers(target: Call, request: object, options: ChannelCall): AsyncGenerator {
-  const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options))
-  const forget = cancelledBy(options.signal, call)
-  try {
-    yield* call
-  } catch (error) {
-    throw isServiceError(error) ? etcdError(target, error, options.timeoutMs) : error
-  } finally {
-    forget()
-    call.cancel()
-  }
-}
-
-const isServiceError = (error: unknown): error is ServiceError =>
-  error instanceof Error && 'code' in error && 'details' in error
-
-function unary(target: Call, request: object, options: ChannelCall) {
-  return new Promise<unknown>((resolve, reject) => {
-    const call = target.client.makeUnaryRequest(
-      ...argumentsOf(target, request, options),
-      (error, response) => {
-        forget()
-        if (error) reject(etcdError(target, error, options.timeoutMs))
-        else resolve(response)
-      },
-    )
-    const forget = cancelledBy(options.signal, call)
-  })
-}
-
-function etcdError({ host, url, method }: Call, error: ServiceError, timeoutMs: number): EtcdError {
-  const words =
-    error.code === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver')
-      ? `no answer within ${timeoutMs} ms`
-      : connectionWords(error.details)
-  return new EtcdError({
-    call: method,
-    host,
-    url,
-    words: words.replace(/^etcdserver: /, ''),
-    grpcCode: error.code,
-  })
-}
-
-function methodNamed(name: string): EtcdMethod {
-  const method = methods.get(name)
-  if (!method)
-    throw new Error(
-      `The etcd interface has no method ${name}. This is a mistake in Quorate: please report it.`,
-    )
-  return method
 }

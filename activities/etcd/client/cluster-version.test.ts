@@ -4,7 +4,8 @@ import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { allocatePorts } from '../../../lab/ports.ts'
 import { startEtcd } from '../../../test/support/etcd-processes.ts'
-import { clusterVersion, textAt } from './cluster-version.ts'
+import { textAt } from './cluster-version.ts'
+import { createEtcdPool } from './pool.ts'
 
 /** Accepts connections like a frozen host. Its answer depends on the path. */
 let server: Server
@@ -33,9 +34,11 @@ test('the version is found if a member serves HTTP on another address', async ()
   const lease = await allocatePorts(1)
   const flags = [`--listen-client-http-urls=http://127.0.0.1:${lease.ports[0]}`]
   const etcd = await startEtcd({ size: 1, flags })
+  const pool = createEtcdPool()
   try {
-    expect(await clusterVersion(etcd.inventory, 'a')).toBe('3.6.0')
+    expect(await pool.cluster(etcd.inventory).endpoint('a').clusterVersion()).toBe('3.6.0')
   } finally {
+    pool.close()
     await etcd.end()
     lease.release()
   }

@@ -1,5 +1,6 @@
 import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, MemberStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
+import type { Route } from './race.ts'
 
 /** The etcd client of one cluster. It has one endpoint for each host. */
 export interface EtcdCluster {
@@ -8,17 +9,23 @@ export interface EtcdCluster {
   readonly hosts: readonly string[]
   /** Returns the client of the member on this host. Calls go to that member only. */
   endpoint(host: string): EtcdEndpoint
+  /** Returns the body of an HTTP `GET` to a URL of the member on this host. Throws if there is none in time (2 s). */
+  get(host: string, url: string, options?: CallOptions): Promise<string>
 }
 
 /**
- * The client of one member. Every call throws `EtcdError` on failure and is never retried. The default timeout is 2 s
- * for reads and 7 s for changes. IDs are lower-case hex. A change that threw an `ambiguous` error may still happen, so
- * the caller reads the cluster's state again.
+ * The client of one member. Every call throws `EtcdError` on failure, and no change is sent twice. The default timeout
+ * is 2 s for reads and 7 s for changes. IDs are lower-case hex. A change that threw an `ambiguous` error may still
+ * happen, so the caller reads the cluster's state again.
  * Source: etcd's API reference, services Cluster, Maintenance and KV.
  */
 export interface EtcdEndpoint {
   readonly host: string
   readonly url: string
+  /** The route of the last connection, or `undefined` if there was none. */
+  route(): Route | undefined
+  /** Returns the cluster version as this member sees it, or `undefined` if it does not answer. */
+  clusterVersion(options?: CallOptions): Promise<string | undefined>
   status(options?: CallOptions): Promise<MemberStatus>
   /** Returns the membership that the quorum agreed on if `linearizable`, or else the one that this member knows. */
   members(linearizable: boolean, options?: CallOptions): Promise<Membership>

@@ -23,6 +23,7 @@ interface Seat {
   readonly host: string
   readonly url: string
   readonly channel: Channel
+  readonly clusterVersion: EtcdEndpoint['clusterVersion']
   readonly observe?: ChangeObserver
 }
 
@@ -33,6 +34,8 @@ export function etcdEndpoint(seat: Seat): EtcdEndpoint {
   return {
     host: seat.host,
     url: seat.url,
+    route: () => seat.channel.route(),
+    clusterVersion: seat.clusterVersion,
     status: (options) => ask('Status', {}, statusAnswer, options),
     members: (linearizable, options) => ask('MemberList', { linearizable }, membershipAnswer, options),
     readThroughQuorum: (options) => ask('Range', missingKey, rangeAnswer, options),

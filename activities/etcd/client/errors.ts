@@ -3,31 +3,65 @@ import { ActionError } from '../../common/failure.ts'
 /** The cause of a failed call to a member. */
 export type EtcdErrorCode = keyof typeof sentences
 
+/**
+ * What is known about a member that gave no answer:
+ * - `refused`: its own host says that nothing listens on the port.
+ * - `frozen`: its own host connects to the port, and the call had no answer in time.
+ * - `unknown`: neither the worker nor SSH could ask. The member may serve.
+ */
+export type Silence = 'refused' | 'frozen' | 'unknown'
+
+interface FailedCall {
+  readonly call: string
+  readonly host: string
+  readonly url: string
+  readonly words: string
+  readonly grpcCode?: number
+  /** Default `unknown`. */
+  readonly silence?: Silence
+  /** What the member's host said, or why it could not be asked, in sentences. */
+  readonly fromHost?: string | undefined
+}
+
 /** A failed call to one member. */
 export class EtcdError extends ActionError {
   readonly code: EtcdErrorCode
   /** The original message of etcd or of the connection. */
   readonly words: string
   readonly host: string
+  /** Set for the codes `unreachable` and `noAnswerInTime`. */
+  readonly silence: Silence | undefined
+  readonly #failed: FailedCall
 
-  constructor(failed: {
-    readonly call: string
-    readonly host: string
-    readonly url: string
-    readonly words: string
-    readonly grpcCode?: number
-  }) {
+  constructor(failed: FailedCall) {
     const code = etcdErrorCode(failed.words, failed.grpcCode)
-    super(`${failed.call} on ${failed.host} (${failed.url}): ${failed.words}. ${sentences[code]}`.trim())
+    const silent = code === 'unreachable' || code === 'noAnswerInTime'
+    const silence = silent ? (failed.silence ?? 'unknown') : undefined
+    const explained = (silence && explainSilence(silence, failed)) ?? sentences[code]
+    super(`${failed.call} on ${failed.host} (${failed.url}): ${failed.words}. ${explained}`.trim())
     this.code = code
     this.words = failed.words
     this.host = failed.host
+    this.silence = silence
+    this.#failed = failed
+  }
+
+  /** Returns this error with what the member's own host says about the silence. */
+  judged(silence: Silence, fromHost?: string): EtcdError {
+    return new EtcdError({ ...this.#failed, silence, fromHost })
   }
 
   /** True if the requested change may have happened, or may still happen. */
   get ambiguous(): boolean {
     return ambiguous.has(this.code)
   }
+}
+
+function explainSilence(silence: Silence, { host, fromHost }: FailedCall): string | undefined {
+  if (silence === 'refused') return `${host} itself says that nothing listens there, so etcd does not serve.`
+  if (silence === 'frozen')
+    return `${host} itself connects, but etcd does not answer. It may be frozen, or it may be waiting for its peers.`
+  return fromHost && `Its state is unknown, because it could not be asked from ${host} either: ${fromHost}`
 }
 
 /** Returns the answer of a call, or `undefined` if the member did not give one. Throws all but `EtcdError`. */
@@ -150,9 +184,9 @@ const ambiguous: ReadonlySet<EtcdErrorCode> = new Set([
 
 const sentences = {
   unreachable:
-    'Nothing accepts connections there. Check that etcd runs and that the worker can reach the port.',
+    "The connection failed. Check that etcd runs, and that the worker reaches the port or the host's SSH server.",
   noAnswerInTime:
-    'The request timed out. The etcd process may be frozen, or it may be waiting for its peers.',
+    'The request timed out. The network may drop it, or etcd may be frozen or waiting for its peers.',
   cancelled: 'Quorate cancelled the call.',
   noLeader: 'The cluster has no leader now. An election is running, or the quorum is lost.',
   leaderChanged: 'The leader changed during the call. This is normal after an election; retry.',

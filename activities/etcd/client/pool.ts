@@ -2,9 +2,12 @@ import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { ChangeObserver, EtcdCluster } from './cluster.ts'
+import { clusterVersion } from './cluster-version.ts'
 import { etcdEndpoint } from './endpoint.ts'
+import { createPages, type Pages } from './pages.ts'
 import { tlsSource, type TlsSource } from './tls-files.ts'
 import { type TokenKeeper, tokenKeeper, withToken } from './token.ts'
+import { createWay, type OwnHost, type Way } from './way.ts'
 
 /** A worker's channels to etcd members. Each is opened on first use and stays open until the pool is closed. */
 export interface EtcdPool {
@@ -13,11 +16,15 @@ export interface EtcdPool {
   close(): void
 }
 
-export function createEtcdPool(): EtcdPool {
+/** Returns a host of the inventory by its name, or `undefined` if there is no SSH to it. */
+export type OwnHosts = (host: string) => Promise<OwnHost | undefined>
+
+/** Without `ownHosts`, members are reached only from the worker. */
+export function createEtcdPool(ownHosts: OwnHosts = async () => undefined): EtcdPool {
   const clusters = new Map<string, Channels>()
   const channelsOf = (cluster: Cluster): Channels => {
     const key = JSON.stringify([cluster.name, cluster.tls, cluster.auth])
-    const channels = clusters.get(key) ?? createChannels(cluster)
+    const channels = clusters.get(key) ?? createChannels(cluster, ownHosts)
     clusters.set(key, channels)
     return channels
   }
@@ -33,22 +40,44 @@ export function createEtcdPool(): EtcdPool {
 /** The channels to the members of one cluster. They share its TLS files and its user. */
 interface Channels {
   channel(host: string, url: string): Channel
+  readonly get: EtcdCluster['get']
   close(): void
 }
 
-function createChannels({ name, tls: files, auth }: Cluster): Channels {
-  const channels = new Map<string, Channel>()
+interface Port {
+  readonly way: Way
+  readonly pages: Pages
+  channel?: Channel
+}
+
+function createChannels({ name, tls: files, auth }: Cluster, ownHosts: OwnHosts): Channels {
+  const ports = new Map<string, Port>()
   const tls: TlsSource | undefined = files && tlsSource(name, files)
-  const keeper: TokenKeeper | undefined = auth && tokenKeeper(name, auth, () => [...channels.values()])
+  const opened = () => [...ports.values()].flatMap(({ channel }) => (channel ? [channel] : []))
+  const keeper: TokenKeeper | undefined = auth && tokenKeeper(name, auth, opened)
+  const portAt = (host: string, url: string): Port => {
+    // Members that listen on loopback have the same URL.
+    const key = `${host} ${new URL(url).origin}`
+    const known = ports.get(key)
+    if (known) return known
+    const way = createWay(url, () => ownHosts(host))
+    const port = { way, pages: createPages(url, way, tls) }
+    ports.set(key, port)
+    return port
+  }
   return {
     channel(host, url) {
-      const open = channels.get(url) ?? openChannel({ host, url, ...(tls && { tls }) })
-      channels.set(url, open)
-      return keeper ? withToken(open, keeper) : open
+      const port = portAt(host, url)
+      port.channel ??= openChannel({ host, url, way: port.way, ...(tls && { tls }) })
+      return keeper ? withToken(port.channel, keeper) : port.channel
     },
+    get: (host, url, options) => portAt(host, url).pages.get(url, options),
     close() {
-      for (const open of channels.values()) open.close()
-      channels.clear()
+      for (const { channel, pages } of ports.values()) {
+        channel?.close()
+        pages.close()
+      }
+      ports.clear()
     },
   }
 }
@@ -57,9 +86,17 @@ function etcdCluster(cluster: Cluster, channels: Channels, observe: ChangeObserv
   return {
     name: cluster.name,
     hosts: hostsOf(cluster),
+    get: channels.get,
     endpoint(host) {
-      const url = clientUrl(layoutOn(cluster, host))
-      return etcdEndpoint({ host, url, channel: channels.channel(host, url), ...(observe && { observe }) })
+      const layout = layoutOn(cluster, host)
+      const url = clientUrl(layout)
+      return etcdEndpoint({
+        host,
+        url,
+        channel: channels.channel(host, url),
+        clusterVersion: (options) => clusterVersion(layout, (page) => channels.get(host, page, options)),
+        ...(observe && { observe }),
+      })
     },
   }
 }

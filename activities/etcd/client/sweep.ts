@@ -1,7 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { MemberStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
-import { clusterVersion } from './cluster-version.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered } from './errors.ts'
 
@@ -37,7 +36,7 @@ export function sweep(
     seats.map(async ([member, host]) => {
       const [facts, version] = await Promise.all([
         askSeat(member, etcd.endpoint(host), options),
-        clusterVersion(cluster, host, options),
+        etcd.endpoint(host).clusterVersion(options),
       ])
       return { ...facts, ...(version !== undefined && { clusterVersion: version }) }
     }),

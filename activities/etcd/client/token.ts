@@ -45,6 +45,7 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
     close: () => channel.close(),
+    route: () => channel.route(),
     async *stream(method, request, options) {
       const used = keeper.token()
       let begun = false

@@ -47,6 +47,9 @@ async function act(
       host: (name) => {
         throw new Error(`nothing is to be done on ${name}`)
       },
+      ownHost: () => {
+        throw new Error('No host is asked.')
+      },
       close: async () => undefined,
     }),
     etcd: { cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined },

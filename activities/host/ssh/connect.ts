@@ -5,6 +5,7 @@ import ssh2, { type ConnectConfig, type ServerHostKeyAlgorithm } from 'ssh2'
 import { bracketed } from '../../../dsl/text/address.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
+import { type Contender, firstReached } from '../../etcd/client/race.ts'
 import { Connection } from './connection.ts'
 import { Login } from './login.ts'
 import { fingerprint, judgeHostKey, knownHostName, knownKeyTypes } from './known-hosts.ts'
@@ -17,6 +18,8 @@ export interface ConnectSettings {
   /** A dead link is detected after about `keepaliveCount + 1` intervals. */
   readonly keepaliveIntervalMs: number
   readonly keepaliveCount: number
+  /** Called when the first bytes of the SSH server arrive. */
+  readonly onGreeting?: () => void
 }
 
 export const defaultConnectSettings: ConnectSettings = {
@@ -44,7 +47,7 @@ async function logIn(host: Host, via: Connection | undefined, settings: ConnectS
   secrets.addLines(`ssh.identity of ${host.name}`, privateKey.toString('latin1'))
   const knownHosts = (await readNamed(host, 'ssh.knownHosts', host.ssh.knownHosts)).toString('utf8')
   const deadline = Date.now() + settings.connectTimeoutMs
-  const socket = via === undefined ? await openTcp(host, settings) : await openThrough(host, via)
+  const socket = via === undefined ? await openTcp(host, settings) : await openThrough(host, via, settings)
   const remaining = { ...settings, connectTimeoutMs: Math.max(1, deadline - Date.now()) }
   return authenticate(host, socket, { privateKey, knownHosts }, remaining)
 }
@@ -83,16 +86,22 @@ function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Dup
 
 const timedOut = (timeoutMs: number): Error => new Error(`no answer within ${timeoutMs / 1000} s`)
 
-async function openThrough(host: Host, via: Connection): Promise<Duplex> {
-  try {
-    return await via.forward(host.address, host.ssh.port)
-  } catch (cause) {
-    throw new ActionError(
-      `Host ${describeHost(host)} cannot be reached through ${via.host.name}: ${messageOf(cause)}. ` +
-        `Check that ${via.host.name} reaches that address and allows TCP forwarding.`,
-      { cause },
-    )
+async function openThrough(
+  host: Host,
+  via: Connection,
+  { connectTimeoutMs }: ConnectSettings,
+): Promise<Duplex> {
+  const contender: Contender = async (signal) => {
+    const dialled = await via.dial(host.address, host.ssh.port, signal)
+    if ('stream' in dialled) return dialled
+    return { silence: 'unknown', why: 'failed' in dialled ? dialled.failed || 'it failed' : dialled.cannot }
   }
+  const result = await firstReached([contender], { leadMs: 0, timeoutMs: connectTimeoutMs })
+  if ('stream' in result) return result.stream
+  throw new ActionError(
+    `Host ${describeHost(host)} cannot be reached through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
+      `Check that ${via.host.name} reaches that address and allows TCP forwarding.`,
+  )
 }
 
 interface Credentials {
@@ -126,6 +135,7 @@ function authenticate(
     })
     try {
       client.connect({ ...clientConfig(host, credentials, settings), sock: socket, hostVerifier: verify })
+      socket.once('data', () => settings.onGreeting?.())
     } catch (cause) {
       // ssh2 throws for an invalid private key.
       fail(cause instanceof Error ? cause : new Error(String(cause)))

@@ -1,12 +1,15 @@
 import { constants } from 'node:os'
-import type { Duplex, Readable } from 'node:stream'
+import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClientChannel } from 'ssh2'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { InputError } from '../../common/failure.ts'
+import { messageOf } from '../../../dsl/text/text.ts'
+import { ActionError, InputError } from '../../common/failure.ts'
+import type { Route } from '../../etcd/client/race.ts'
+import { AfterMark } from './after-mark.ts'
 import { commandLine, type LoginShell, shellByAnswer, shellQuestion } from './login-shell.ts'
-import { LeadingLine } from './leading-line.ts'
 import { ConnectionLost, type Login } from './login.ts'
+import { type Dialled, relayArgv, relayOn } from './relay.ts'
 import type { Exited } from './remote-host.ts'
 import { Shells } from './shells.ts'
 import { Slots } from './slots.ts'
@@ -29,7 +32,7 @@ export interface RunOptions {
   readonly reads?: boolean
   /** The size of the end of each output that `Ran` contains. Default 1 MiB. */
   readonly keepBytes?: number
-  /** Receives the whole output. */
+  /** Receives the whole output. If it throws, the command is stopped with that error. */
   readonly onStdout?: (chunk: Buffer) => void
 }
 
@@ -45,6 +48,7 @@ const keptBytes = 1024 * 1024
  * channel closed.
  */
 const sessions = 6
+const loginLimitMs = 60_000
 const refusedPauseMs = 50
 const refusedLimitMs = 5_000
 
@@ -60,8 +64,10 @@ export class Connection {
   readonly #more = new Set<Login>()
   readonly #slots = new Slots(sessions)
   readonly #shells = new Shells(async (rights) =>
-    this.#first.exec(commandLine(await this.#loginShell(), [...rights, 'sh'], true)),
+    this.#first.exec(commandLine(await this.#loginShell(), [...rights, 'sh'])),
   )
+  /** The addresses and ports to which sshd refused to forward. */
+  readonly #notForwarded = new Set<string>()
   #shell: Promise<LoginShell> | undefined
 
   constructor(host: Host, first: Login, logIn: () => Promise<Login>) {
@@ -80,9 +86,7 @@ export class Connection {
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Ran> {
     const ran = options.reads === true && (await this.#runInShell(argv, options))
     if (ran) return ran
-    const killable = options.onStop !== 'leave'
-    const channel = await this.channel(argv, killable)
-    return this.#finish(channel, options, new LeadingLine(killable))
+    return this.#finish(await this.channel(argv), options)
   }
 
   /** Returns undefined if no shell is free, or if it ended before the command did. */
@@ -106,11 +110,11 @@ export class Connection {
     })
   }
 
-  /** Starts a command. Its slot is free again when the channel closes. For `tellsGroup` see `commandLine`. */
-  async channel(argv: readonly string[], tellsGroup = false): Promise<ClientChannel> {
+  /** Starts a command. Its slot is free again when the channel closes. `AfterMark` reads its outputs. */
+  async channel(argv: readonly string[]): Promise<ClientChannel> {
     const release = await this.#slots.take()
     try {
-      const line = commandLine(await this.#loginShell(), argv, tellsGroup)
+      const line = commandLine(await this.#loginShell(), argv)
       this.#refuseTooLong(line)
       const channel = await this.#start(line)
       channel.once('close', release)
@@ -137,8 +141,30 @@ export class Connection {
   }
 
   async #askForShell(): Promise<LoginShell> {
-    const { stdout } = await this.#finish(await this.#start(shellQuestion), {}, new LeadingLine(false))
-    return shellByAnswer(stdout)
+    const channel = await this.#start(shellQuestion)
+    const stdout = new Tail(64 * 1024)
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        channel.close()
+        reject(this.#loginError(`did not end within ${loginLimitMs / 1000} s`, stdout.text()))
+      }, loginLimitMs)
+      channel.on('error', () => {}).on('data', (chunk: Buffer) => stdout.push(chunk))
+      channel.once('close', (status?: number | null) => {
+        clearTimeout(timer)
+        if (status === undefined) reject(new ConnectionLost(this.#first.lastError, true))
+        else resolve(shellByAnswer(stdout.text()))
+      })
+      channel.end().stderr.resume()
+    })
+  }
+
+  #loginError(problem: string, said: string): ActionError {
+    const { name, ssh } = this.host
+    const quoted = said.trim() === '' ? '' : ` It said: ${JSON.stringify(said.trim().slice(-500))}.`
+    return new ActionError(
+      `The login of ${ssh.user} on ${name} ${problem}, so no command ran.${quoted} ` +
+        "Check that user's shell, login scripts and forced commands, or correct ssh.user in the inventory.",
+    )
   }
 
   /** Starts a command line. Retries while sshd refuses a session, because it frees closed sessions with a delay. */
@@ -170,9 +196,32 @@ export class Connection {
     return login
   }
 
-  /** Opens a TCP connection from the host. */
-  forward(address: string, port: number): Promise<Duplex> {
-    return this.#first.forward(address, port)
+  /** Connects from the host to a port: by forwarding, or through a relay command where sshd does not forward. */
+  async dial(
+    address: string,
+    port: number,
+    signal: AbortSignal,
+  ): Promise<Dialled & { readonly route: Route }> {
+    const target = `${address} ${port}`
+    if (!this.#notForwarded.has(target)) {
+      try {
+        const stream = await this.#first.forward(address, port)
+        return { route: 'forwarding', stream: stream.on('error', () => {}) }
+      } catch (error) {
+        if (!this.open) throw new ConnectionLost(`The SSH connection broke: ${this.#first.lastError}.`, false)
+        const failed = connectFailure(error)
+        if (failed !== undefined) return { route: 'forwarding', failed }
+        this.#notForwarded.add(target)
+      }
+    }
+    // A relay stays open, so it takes none of the slots for commands.
+    const line = commandLine(await this.#loginShell(), relayArgv(address, port))
+    const relayed = await relayOn(await this.#start(line), signal)
+    if (!('cannot' in relayed)) return { route: 'relay', ...relayed }
+    return {
+      route: 'relay',
+      cannot: `${this.host.name} does not allow TCP forwarding, and ${relayed.cannot}.`,
+    }
   }
 
   async close(): Promise<void> {
@@ -193,15 +242,19 @@ export class Connection {
     await this.run(argv, { timeoutMs: 5_000 }).catch(() => {})
   }
 
-  #finish(channel: ClientChannel, options: RunOptions, leading: LeadingLine): Promise<Ran> {
+  #finish(channel: ClientChannel, options: RunOptions): Promise<Ran> {
+    const marks = { stdout: new AfterMark(), stderr: new AfterMark() }
     const stdout = new Tail(options.keepBytes ?? keptBytes)
     const stderr = new Tail(options.keepBytes ?? keptBytes)
     return new Promise((resolve, reject) => {
-      const cancel = whenStopped(options, (error) => {
+      let stopped = false
+      const stop = (error: unknown): void => {
+        stopped = true
         channel.close()
-        void this.#kill(leading.processGroup, options.rights)
+        if (options.onStop !== 'leave') void this.#kill(marks.stdout.processGroup, options.rights)
         reject(error)
-      })
+      }
+      const cancel = whenStopped(options, stop)
       channel.on('error', () => {})
       // `exit` may come before this listener exists, if the command is quick. `close` repeats the exit code and waits
       // until the output was read.
@@ -209,17 +262,38 @@ export class Connection {
         cancel()
         const code = status === undefined ? undefined : (status ?? signalCode(signal))
         if (code === undefined) reject(new ConnectionLost(this.#first.lastError, true))
+        else if (marks.stdout.processGroup === undefined)
+          reject(
+            this.#loginError(`ended with exit code ${code}`, marks.stdout.unmarked + marks.stderr.unmarked),
+          )
         else resolve({ code, stdout: stdout.text(), stderr: stderr.text(), ...lostOf(stdout, stderr) })
       })
       channel.on('data', (received: Buffer) => {
-        const chunk = leading.rest(received)
+        const chunk = marks.stdout.rest(received)
+        if (stopped || chunk.length === 0) return
         stdout.push(chunk)
-        options.onStdout?.(chunk)
+        try {
+          options.onStdout?.(chunk)
+        } catch (error) {
+          // An error that leaves a stream's handler ends the process.
+          cancel()
+          stop(error)
+        }
       })
-      channel.stderr.on('data', (chunk: Buffer) => stderr.push(chunk))
+      channel.stderr.on('data', (chunk: Buffer) => stderr.push(marks.stderr.rest(chunk)))
       if (options.signal?.aborted !== true) feed(channel, options.stdin ?? '')
     })
   }
+}
+
+/**
+ * Returns the reason if sshd tried to connect and failed (RFC 4254, 5.1: SSH_OPEN_CONNECT_FAILED is 2). Returns
+ * `undefined` if its settings forbid that, or if the system does not permit it to sshd.
+ */
+function connectFailure(error: unknown): string | undefined {
+  if (!(error instanceof Error) || !('reason' in error) || error.reason !== 2) return undefined
+  const why = messageOf(error).replace(/^.*open failure: ?/, '')
+  return /denied|permitted/i.test(why) ? undefined : why.slice(0, 200)
 }
 
 function lostOf(stdout: Tail, stderr: Tail): Pick<Ran, 'lost'> {

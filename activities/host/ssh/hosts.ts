@@ -1,11 +1,14 @@
-import { PassThrough, type Readable } from 'node:stream'
+import { type Readable, Transform } from 'node:stream'
 import type { ClientChannel } from 'ssh2'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import type { OwnHost } from '../../etcd/client/way.ts'
+import { AfterMark } from './after-mark.ts'
 import { type ConnectSettings, defaultConnectSettings, describeHost } from './connect.ts'
 import { CommandTimeout, type Ran, type RunOptions } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
 import { ConnectionLost } from './login.ts'
+import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 import type { Command, Exited, JobOptions, RemoteHost } from './remote-host.ts'
 import { messageOf } from '../../../dsl/text/text.ts'
@@ -57,6 +60,8 @@ export interface CommandOutcome extends Pick<Ran, 'stdout' | 'stderr' | 'lost'> 
 export interface Hosts {
   /** Returns a host, which connects on first use. Throws `InputError` for an unknown name. */
   host(name: string, scope?: HostScope): RemoteHost
+  /** Returns a host as the place from which its members are asked. `inventory` has the current clusters. */
+  ownHost(name: string, inventory: Inventory): OwnHost
   close(): Promise<void>
 }
 
@@ -65,7 +70,9 @@ export function createHosts(inventory: Inventory, options: HostsOptions = {}): H
   const { reconnectMs = 60_000, ...connecting } = options
   const pool = new ConnectionPool(inventory, { ...defaultConnectSettings, ...connecting })
   const shared: Shared = { pool, reconnectMs, workDirs: new Map() }
+  const recent: RecentFailures = new Map()
   return {
+    ownHost: (name, current) => ownHost(pool, current, hostNamed(inventory, name), recent),
     host: (name, scope = {}) => new SshHost(shared, hostNamed(inventory, name), scope),
     close: () => pool.close(),
   }
@@ -191,7 +198,9 @@ export class SshHost implements RemoteHost {
     return this.#observed({ kind: 'exec', host: this.name, argv: writing }, async () => {
       const reading = source.privilegedArgv(readArgv)
       const reader = await source.#explained(reading, source.#channel(reading))
-      const stdin = through(reader.pipe(new PassThrough()))
+      const mark = new AfterMark()
+      const unmark = new Transform({ transform: (chunk: Buffer, _, done) => done(null, mark.rest(chunk)) })
+      const stdin = through(reader.pipe(unmark))
       try {
         return await this.#explained(writing, this.run(writing, { stdin, signal }))
       } finally {

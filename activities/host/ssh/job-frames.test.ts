@@ -32,6 +32,9 @@ test('the chunks of the stream do not affect the frames', () => {
   )
 })
 
-test('an unexpected line throws', () => {
-  expect(() => framesOf([Buffer.from('attached 1\nhello\n')])).toThrow(/hello/)
-})
+test.each(['hello\n', 'out -7\n', 'err many\n', 'x'.repeat(2000)])(
+  'an unexpected line throws (%#)',
+  (line) => {
+    expect(() => framesOf([Buffer.from(`attached 1\n${line}`)])).toThrow(line.slice(0, 5))
+  },
+)

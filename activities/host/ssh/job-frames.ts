@@ -1,3 +1,5 @@
+import { UnknownOutcomeError } from '../../common/failure.ts'
+
 /** A message of the waiting script: one line, followed by the given number of bytes for `out` and `err`. */
 export type JobFrame =
   | { readonly kind: 'attached'; readonly n: number }
@@ -9,7 +11,7 @@ export type JobFrame =
   | { readonly kind: 'none' }
   | { readonly kind: 'end' }
 
-/** Parses a stream into frames while it arrives. Throws for anything that is not a frame. */
+/** Parses a stream into frames while it arrives. Throws `UnknownOutcomeError` for anything that is not a frame. */
 export class JobFrames {
   #rest = Buffer.alloc(0)
   readonly #onFrame: (frame: JobFrame) => void
@@ -25,6 +27,7 @@ export class JobFrames {
 
   #next(): boolean {
     const end = this.#rest.indexOf('\n')
+    if (end < 0 && this.#rest.length > longestLine) throw unexpected([this.#rest.toString('utf8', 0, 200)])
     if (end < 0) return false
     const words = this.#rest.toString('utf8', 0, end).split(' ')
     const bytes = bodyBytes(words)
@@ -37,8 +40,20 @@ export class JobFrames {
   }
 }
 
-const bodyBytes = ([kind, size]: readonly string[]): number =>
-  kind === 'out' || kind === 'err' ? Number(size) : 0
+const longestLine = 1000
+
+function bodyBytes(words: readonly string[]): number {
+  const [kind, size = ''] = words
+  if (kind !== 'out' && kind !== 'err') return 0
+  if (!/^\d{1,7}$/.test(size)) throw unexpected(words)
+  return Number(size)
+}
+
+const unexpected = (words: readonly string[]) =>
+  new UnknownOutcomeError(
+    `The job script printed an unexpected line: ${JSON.stringify(words.join(' ').slice(0, 200))}. ` +
+      'The job may be running, and a retry attaches to it. A login script may have left a process that prints.',
+  )
 
 function parseFrame(words: readonly string[], body: string): JobFrame {
   const [kind, number] = words
@@ -56,8 +71,6 @@ function parseFrame(words: readonly string[], body: string): JobFrame {
       return { kind }
     case undefined:
     default:
-      throw new Error(
-        `The job script printed an unexpected line: ${JSON.stringify(words.join(' ').slice(0, 200))}.`,
-      )
+      throw unexpected(words)
   }
 }

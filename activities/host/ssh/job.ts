@@ -126,6 +126,7 @@ async function watchToEnd(host: JobHost, request: JobRequest, options: JobOption
       awaySinceMs = undefined
     } catch (error) {
       if (error instanceof NotKept) throw error
+      if (error instanceof UnknownOutcomeError && options.signal?.aborted !== true) throw error
       if (options.signal?.aborted === true)
         throw stoppedWaiting(host, request, error, maybeStarted || wasSent(error))
       maybeStarted ||= error instanceof ConnectionLost && error.sent

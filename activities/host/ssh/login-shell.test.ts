@@ -6,13 +6,14 @@ import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts
 import { eventually } from '../../../test/support/etcd-processes.ts'
 import { hasShell, hostileWords } from '../../../test/support/hostile-words.ts'
 import { fc } from '../../../test/support/properties.ts'
+import { AfterMark } from './after-mark.ts'
 import { createHosts, type Hosts } from './hosts.ts'
 import { commandLine, shellByAnswer, shellQuestion } from './login-shell.ts'
 
 test.each([
-  ['\n\\\\', 'posix'],
-  ['Welcome!\n\n\\\\', 'posix'],
-  ['\n\\', 'other'],
+  ['<\n\\\\>', 'posix'],
+  ['Welcome!\n<\n\\\\>Goodbye!\n', 'posix'],
+  ['<\n\\>', 'other'],
   ['', 'other'],
 ])('the output %j means a shell of the kind %s', (answer, kind) => {
   expect(shellByAnswer(answer)).toBe(kind)
@@ -23,6 +24,8 @@ const shells = [...posix, 'fish', 'csh', 'tcsh', 'bsd-csh'].filter(hasShell)
 
 describe.each(shells)('%s', (shell) => {
   const kind = posix.includes(shell) ? 'posix' : 'other'
+  const outputOf = (line: string) =>
+    new AfterMark().rest(execFileSync(shell, ['-c', line], { stdio: 'pipe' })).toString()
 
   test('is detected by its output', () => {
     const { stdout } = spawnSync(shell, ['-c', shellQuestion], { encoding: 'utf8' })
@@ -33,7 +36,7 @@ describe.each(shells)('%s', (shell) => {
     fc.assert(
       fc.property(hostileWords, (argv) => {
         const line = commandLine(kind, ['printf', '%s\\0', ...argv])
-        expect(execFileSync(shell, ['-c', line], { encoding: 'utf8' }).split('\0').slice(0, -1)).toEqual(argv)
+        expect(outputOf(line).split('\0').slice(0, -1)).toEqual(argv)
       }),
       { numRuns: 15 },
     )
@@ -42,7 +45,7 @@ describe.each(shells)('%s', (shell) => {
   test('runs a long script', () => {
     const script = `${"x='a!b'\n".repeat(1000)}printf %s "$x"`
     const line = commandLine(kind, ['sh', '-c', script])
-    expect(execFileSync(shell, ['-c', line], { encoding: 'utf8' })).toBe('a!b')
+    expect(outputOf(line)).toBe('a!b')
   })
 })
 

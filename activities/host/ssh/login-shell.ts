@@ -1,3 +1,4 @@
+import { printMark } from './after-mark.ts'
 import { shellCommand } from './quote.ts'
 
 /**
@@ -7,20 +8,17 @@ import { shellCommand } from './quote.ts'
  */
 export type LoginShell = 'posix' | 'other'
 
-const sample = '\n\\\\'
+const sample = '<\n\\\\>'
 
 /** A command line whose output shows if the shell is a POSIX shell. */
 export const shellQuestion = `printf %s '${sample}'`
 
-/** Returns the kind of a shell from its output for `shellQuestion`. Ignores text that a login script printed before. */
-export const shellByAnswer = (stdout: string): LoginShell => (stdout.endsWith(sample) ? 'posix' : 'other')
+/** Returns the kind of a shell from its output for `shellQuestion`. Ignores text that a login script printed. */
+export const shellByAnswer = (stdout: string): LoginShell => (stdout.includes(sample) ? 'posix' : 'other')
 
-/**
- * Returns the command line that runs `argv` in a login shell. With `tellsGroup`, the command first prints a line with
- * its process group.
- */
-export function commandLine(shell: LoginShell, argv: readonly string[], tellsGroup = false): string {
-  const line = `${tellsGroup ? 'echo $$; ' : ''}${shellCommand(argv)}`
+/** Returns the command line that runs `argv` in a login shell. `AfterMark` reads its outputs. */
+export function commandLine(shell: LoginShell, argv: readonly string[]): string {
+  const line = `${printMark}${shellCommand(argv)}`
   return shell === 'posix' ? line : throughSh(line)
 }
 

@@ -1,22 +1,22 @@
 import { randomBytes } from 'node:crypto'
 import type { ClientChannel } from 'ssh2'
-import { LeadingLine } from './leading-line.ts'
+import { AfterMark } from './after-mark.ts'
 import { shellCommand } from './quote.ts'
 import type { Exited } from './remote-host.ts'
 
 /** A shell on a host that reads commands from its stdin and runs them one after another. */
 export class OpenShell {
   readonly #channel: ClientChannel
-  readonly #leading = new LeadingLine(true)
+  readonly #marks = { stdout: new AfterMark(), stderr: new AfterMark() }
   #running: Running | undefined
   #closed = false
 
-  /** The channel first prints a line with its process group. */
+  /** The channel runs a `commandLine`. */
   constructor(channel: ClientChannel) {
     this.#channel = channel
     channel.on('error', () => {})
-    channel.on('data', (chunk: Buffer) => this.#running?.take('stdout', this.#leading.rest(chunk)))
-    channel.stderr.on('data', (chunk: Buffer) => this.#running?.take('stderr', chunk))
+    channel.on('data', (chunk: Buffer) => this.#take('stdout', chunk))
+    channel.stderr.on('data', (chunk: Buffer) => this.#take('stderr', chunk))
     channel.on('close', () => {
       this.#closed = true
       this.#running?.end(undefined)
@@ -24,7 +24,12 @@ export class OpenShell {
   }
 
   get processGroup(): string | undefined {
-    return this.#leading.processGroup
+    return this.#marks.stdout.processGroup
+  }
+
+  #take(stream: 'stdout' | 'stderr', chunk: Buffer): void {
+    const rest = this.#marks[stream].rest(chunk)
+    this.#running?.take(stream, rest)
   }
 
   /** Runs a command without stdin. Returns undefined if the shell ends first or the output is longer than 1 MiB. */
@@ -32,7 +37,10 @@ export class OpenShell {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
       const mark = randomBytes(12).toString('hex')
-      this.#running = new Running(mark, resolve)
+      this.#running = new Running(mark, (exited) => {
+        this.#running = undefined
+        resolve(exited)
+      })
       const tell = `printf '\\n%s %s\\n' ${mark} "$code"`
       this.#channel.write(`(${shellCommand(argv)}) </dev/null; code=$?; ${tell} >&2; ${tell}\n`)
     })

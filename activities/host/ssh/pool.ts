@@ -9,6 +9,8 @@ export class ConnectionPool {
   readonly #inventory: Inventory
   readonly #settings: ConnectSettings
   readonly #connections = new Map<string, Promise<Connection>>()
+  /** The hosts whose SSH server has greeted, and whose login is not over. */
+  readonly #greeted = new Set<string>()
   #closed = false
 
   constructor(inventory: Inventory, settings: ConnectSettings) {
@@ -24,6 +26,18 @@ export class ConnectionPool {
     if (connection.open) return connection
     this.#forget(name, existing)
     return this.connection(name)
+  }
+
+  /** Waits for a login that the host or its bastion has begun to answer. Returns false if there is none or it fails. */
+  async finishLogin(name: string): Promise<boolean> {
+    const opening = this.#connections.get(name)
+    if (opening === undefined) return false
+    const via = this.#inventory.hosts[name]?.ssh.via
+    if (!this.#greeted.has(name)) return via !== undefined && this.finishLogin(via)
+    return opening.then(
+      () => true,
+      () => false,
+    )
   }
 
   async close(): Promise<void> {
@@ -48,7 +62,14 @@ export class ConnectionPool {
   async #connect(host: Host): Promise<Connection> {
     refuseLoop(this.#inventory.hosts, host)
     const via = host.ssh.via === undefined ? undefined : await this.connection(host.ssh.via)
-    return connect(host, via, this.#settings)
+    let over = false
+    const onGreeting = () => void (over || this.#greeted.add(host.name))
+    try {
+      return await connect(host, via, { ...this.#settings, onGreeting })
+    } finally {
+      over = true
+      this.#greeted.delete(host.name)
+    }
   }
 
   #forget(name: string, connection: Promise<Connection>): void {

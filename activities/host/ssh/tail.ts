@@ -10,6 +10,7 @@ export class Tail {
   }
 
   push(chunk: Buffer): void {
+    if (chunk.length === 0) return
     this.#chunks.push(chunk)
     this.#kept += chunk.length
     this.#total += chunk.length

@@ -1,0 +1,125 @@
+import { isIP } from 'node:net'
+import { checkServerIdentity } from 'node:tls'
+import {
+  type ChannelCredentials,
+  Client,
+  credentials,
+  Metadata,
+  type ServiceError,
+  status,
+} from '@grpc/grpc-js'
+import { connectionWords, EtcdError } from './errors.ts'
+import { type EtcdMethod, etcdMethods } from './proto.ts'
+import type { TlsMaterial } from './tls-files.ts'
+import { partsOf } from './way.ts'
+
+/** Returns a client for a URL. With `socketPath` it connects there, and still expects the member of the URL. */
+export function clientFor(url: string, trust: ChannelCredentials, socketPath?: string): Client {
+  const { authority, address, secure } = partsOf(url)
+  return new Client(socketPath === undefined ? authority : `unix:${socketPath}`, trust, {
+    'grpc.default_authority': authority,
+    'grpc.enable_retries': 0,
+    'grpc.enable_http_proxy': 0,
+    'grpc.use_local_subchannel_pool': 1,
+    'grpc.initial_reconnect_backoff_ms': 50,
+    'grpc.max_reconnect_backoff_ms': 250,
+    'grpc.keepalive_time_ms': 10_000,
+    'grpc.keepalive_timeout_ms': 5000,
+    'grpc.max_receive_message_length': 16 * 1024 * 1024,
+    // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.
+    ...(secure && { 'grpc.ssl_target_name_override': isIP(address) === 0 ? address : 'etcd' }),
+  })
+}
+
+export function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = {}): ChannelCredentials {
+  const { address, secure } = partsOf(url)
+  if (!secure) return credentials.createInsecure()
+  return credentials.createSsl(ca ?? null, key ?? null, cert ?? null, {
+    checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
+  })
+}
+
+interface CallLimits {
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  readonly token?: string
+}
+
+interface Call {
+  readonly host: string
+  readonly url: string
+  readonly client: Client
+  readonly method: string
+}
+
+const methods = etcdMethods()
+
+/** Returns the arguments that every kind of call has. */
+function argumentsOf({ method }: Call, request: object, { timeoutMs, token }: CallLimits) {
+  const { path, requestSerialize, responseDeserialize } = methodNamed(method)
+  const metadata = new Metadata()
+  if (token !== undefined) metadata.set('token', token)
+  const options = { deadline: Date.now() + timeoutMs }
+  return [path, requestSerialize, responseDeserialize, request, metadata, options] as const
+}
+
+/** Cancels a call when the signal aborts. Returns a function that ends this. */
+function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }): () => void {
+  const cancel = () => call.cancel()
+  if (signal?.aborted) cancel()
+  else signal?.addEventListener('abort', cancel, { once: true })
+  return () => signal?.removeEventListener('abort', cancel)
+}
+
+export async function* answers(target: Call, request: object, options: CallLimits): AsyncGenerator {
+  const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options))
+  const forget = cancelledBy(options.signal, call)
+  try {
+    yield* call
+  } catch (error) {
+    throw isServiceError(error) ? etcdError(target, error, options.timeoutMs) : error
+  } finally {
+    forget()
+    call.cancel()
+  }
+}
+
+const isServiceError = (error: unknown): error is ServiceError =>
+  error instanceof Error && 'code' in error && 'details' in error
+
+export function unary(target: Call, request: object, options: CallLimits) {
+  return new Promise<unknown>((resolve, reject) => {
+    const call = target.client.makeUnaryRequest(
+      ...argumentsOf(target, request, options),
+      (error, response) => {
+        forget()
+        if (error) reject(etcdError(target, error, options.timeoutMs))
+        else resolve(response)
+      },
+    )
+    const forget = cancelledBy(options.signal, call)
+  })
+}
+
+function etcdError({ host, url, method }: Call, error: ServiceError, timeoutMs: number): EtcdError {
+  const words =
+    error.code === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver')
+      ? `no answer within ${timeoutMs} ms`
+      : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the connection through SSH has ended')
+  return new EtcdError({
+    call: method,
+    host,
+    url,
+    words: words.replace(/^etcdserver: /, ''),
+    grpcCode: error.code,
+  })
+}
+
+function methodNamed(name: string): EtcdMethod {
+  const method = methods.get(name)
+  if (!method)
+    throw new Error(
+      `The etcd interface has no method ${name}. This is a mistake in Quorate: please report it.`,
+    )
+  return method
+}

@@ -1,0 +1,114 @@
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { isLoopback, withoutBrackets } from '../../../dsl/text/address.ts'
+import { messageOf } from '../../../dsl/text/text.ts'
+import { type Contender, firstReached, type Reached, type Route, type Unreached } from './race.ts'
+
+/** The host of a member, as a place from which to connect to it. */
+export interface OwnHost {
+  /** True if a loopback address means the same machine to this host and to the worker. */
+  readonly isWorkersMachine: boolean
+  /** Connects from the host to a port of its member. Never throws. */
+  connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
+  /** Waits for a login that the host has begun to answer. Returns false if there is none, or if it fails. */
+  finishLogin(): Promise<boolean>
+}
+
+/** Returns `undefined` if there is no SSH to the host. */
+export type FindOwnHost = () => Promise<OwnHost | undefined>
+
+/** A failure to connect, with what the worker's own attempt gave. */
+export interface NoWay {
+  readonly silence: Unreached['silence']
+  /** The error of the worker's own attempt. Missing if it had no answer in time, or was not made. */
+  readonly words?: string
+  /** What the member's host said, or why it could not be asked. Missing without SSH. */
+  readonly fromHost?: string
+}
+
+/** The way to one port of a member: from the worker, or from the member's own host through SSH. */
+export interface Way {
+  /** Opens a connection by the route that works first. */
+  connect(timeoutMs: number): Promise<Reached | NoWay>
+  /** Opens a connection from the member's own host. */
+  connectFromHost(timeoutMs: number): Promise<Reached | NoWay>
+  /** Notes if the last call had an answer. After a silence the host goes first, because only it can tell the cause. */
+  noteAnswer(answered: boolean): void
+}
+
+/** SSH is not used at all if the worker connects within this time. */
+const workersLeadMs = 250
+const hostsLeadMs = 1000
+/** A call that may take an hour does not wait that long for its connection. */
+const longestWaitMs = 10_000
+
+export function partsOf(url: string) {
+  const { protocol, host: authority, hostname, port } = new URL(url)
+  const secure = protocol === 'https:'
+  return { authority, address: withoutBrackets(hostname), port: Number(port || (secure ? 443 : 80)), secure }
+}
+
+export function createWay(url: string, findHost: FindOwnHost = async () => undefined): Way {
+  const { address, port } = partsOf(url)
+  let route: Route | undefined
+  let silent = false
+  const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | NoWay> => {
+    const told: { words?: string; fromHost?: string } = {}
+    let finding: ReturnType<FindOwnHost> | undefined
+    const ownHost = () => (finding ??= findHost())
+    const worker: Contender = async (signal) => {
+      // Another machine's loopback address would lead to the worker's own machine.
+      if (isLoopback(address) && (await ownHost())?.isWorkersMachine === false)
+        return { silence: 'unknown', why: '' }
+      const result = await connectDirectly(address, port, signal)
+      if ('why' in result && !signal.aborted) told.words = result.why
+      return result
+    }
+    const host: Contender = async (signal) => {
+      const own = await ownHost()
+      if (own === undefined) return { silence: 'unknown', why: '' }
+      told.fromHost = 'SSH gave no answer in time.'
+      const result = await own.connect(address, port, signal)
+      if ('why' in result && !signal.aborted) told.fromHost = result.why
+      return result
+    }
+    const [first, second] = silent ? [host, worker] : [worker, host]
+    const leadMs = silent ? Math.min(hostsLeadMs, timeoutMs / 2) : isThroughSsh(route) ? 0 : workersLeadMs
+    const result = await firstReached(alsoDirectly ? [first, second] : [host], {
+      leadMs,
+      timeoutMs: Math.min(timeoutMs, longestWaitMs),
+      // A login through a bastion may take longer than a call. That says nothing about the member.
+      extend: async () => (await (await finding)?.finishLogin()) ?? false,
+    })
+    if ('why' in result) return { silence: result.silence, ...told }
+    if (alsoDirectly || route === undefined) route = result.route
+    return result
+  }
+  return {
+    connect: (timeoutMs) => race(timeoutMs, true),
+    connectFromHost: (timeoutMs) => race(timeoutMs, false),
+    noteAnswer: (answered) => void (silent = !answered),
+  }
+}
+
+const isThroughSsh = (route: Route | undefined): boolean => route === 'forwarding' || route === 'relay'
+
+function connectDirectly(host: string, port: number, signal: AbortSignal): Promise<Reached | Unreached> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve({ silence: 'unknown', why: 'cancelled' })
+    const socket: Duplex = connect({ host, port, noDelay: true })
+    const abort = () => socket.destroy(new Error('cancelled'))
+    signal.addEventListener('abort', abort, { once: true })
+    socket.on('error', (error) => {
+      // A firewall may refuse too, so the worker alone never knows that nothing listens.
+      resolve({
+        silence: 'unknown',
+        why: messageOf(error instanceof AggregateError ? error.errors[0] : error),
+      })
+    })
+    socket.once('connect', () => {
+      signal.removeEventListener('abort', abort)
+      resolve({ route: 'direct', stream: socket })
+    })
+  })
+}

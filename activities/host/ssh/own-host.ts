@@ -1,0 +1,118 @@
+import { networkInterfaces } from 'node:os'
+import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { messageOf } from '../../../dsl/text/text.ts'
+import { type Contender, firstReached, type Reached, type Unreached } from '../../etcd/client/race.ts'
+import type { OwnHost } from '../../etcd/client/way.ts'
+import type { Connection } from './connection.ts'
+import type { ConnectionPool } from './pool.ts'
+
+/** The failures of the last moment, by address and port. Callers poll, and each attempt costs a line in sshd's log. */
+export type RecentFailures = Map<string, { readonly untilMs: number; readonly failure: Unreached }>
+
+const refusalKeptMs = 100
+const failedLoginKeptMs = 1000
+
+/** Returns a host as the place from which its members are asked. */
+export function ownHost(
+  pool: ConnectionPool,
+  inventory: Inventory,
+  host: Host,
+  recent: RecentFailures,
+): OwnHost {
+  return {
+    isWorkersMachine: isThisMachine(host),
+    finishLogin: () => pool.finishLogin(host.name),
+    async connect(address, port, signal) {
+      const key = `${host.name} ${address} ${port}`
+      const known = recent.get(key)
+      if (known && Date.now() < known.untilMs) return known.failure
+      const keep = (failure: Unreached, ms: number): Unreached => {
+        if (!signal.aborted) recent.set(key, { untilMs: Date.now() + ms, failure })
+        return failure
+      }
+      try {
+        const connection = await pool.connection(host.name)
+        const alone = !sharesPort(inventory, host, address, port)
+        const result = await connectOn(connection, { address, port, alone }, signal)
+        return 'why' in result ? keep(result, refusalKeptMs) : result
+      } catch (error) {
+        return keep({ silence: 'unknown', why: messageOf(error) }, failedLoginKeptMs)
+      }
+    },
+  }
+}
+
+function isThisMachine({ address, ssh }: Host): boolean {
+  if (ssh.via !== undefined) return false
+  if (isLoopback(address)) return true
+  return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
+}
+
+/** Returns true if another member on this machine has the same port at another address. */
+function sharesPort({ hosts, clusters }: Inventory, host: Host, address: string, port: number): boolean {
+  const machine = ({ address: at, ssh }: Host) =>
+    `${isLoopback(at) ? 'loopback' : normalAddress(at)} ${ssh.via}`
+  return Object.values(clusters)
+    .flatMap(({ etcd }) => Object.entries(etcd))
+    .some(([name, layout]) => {
+      const other = hosts[name]
+      if (other === undefined || machine(other) !== machine(host)) return false
+      const own = [layout.address, layout.clientAddress].includes(address)
+      return !own && [layout.clientPort, layout.peerPort].includes(port)
+    })
+}
+
+interface Port {
+  readonly address: string
+  readonly port: number
+  /** True if whatever listens on this port of the machine is the member. */
+  readonly alone: boolean
+}
+
+/** Connects to the member's address, or else to loopback, where some members listen only. */
+async function connectOn(
+  connection: Connection,
+  { address, port, alone }: Port,
+  outer: AbortSignal,
+): Promise<Reached | Unreached> {
+  const { name } = connection.host
+  const failures = new Map<string, string>()
+  const at =
+    (each: string): Contender =>
+    async (signal) => {
+      const dialled = await connection.dial(each, port, AbortSignal.any([outer, signal]))
+      if ('stream' in dialled) return dialled
+      if ('cannot' in dialled) return { silence: 'unknown', why: dialled.cannot }
+      failures.set(each, dialled.failed)
+      return {
+        silence: 'unknown',
+        why: `${name} cannot connect to ${each} (${dialled.failed || 'no reason given'}).`,
+      }
+    }
+  const addresses = alone && !isLoopback(address) ? [address, '127.0.0.1', '::1'] : [address]
+  const result = await firstReached(addresses.map(at), { leadMs: 500, timeoutMs: 10_000 })
+  const failed = failures.get(address)
+  if ('stream' in result || failed === undefined || outer.aborted) return result
+  // The host's own firewall may refuse too, so its table of sockets decides.
+  const listens = alone ? await listensOn(connection, port, outer) : 'unknown'
+  if (listens === 'yes')
+    return {
+      ...result,
+      why: `${result.why} Something listens on port ${port}: check its address and the firewall.`,
+    }
+  return listens === 'no' || /refused|^$/i.test(failed) ? { ...result, silence: 'refused' } : result
+}
+
+/** Source: proc_net(5). The second field is the local address and port in hex, and the state 0A is TCP_LISTEN. */
+const listensScript = String.raw`
+[ -r /proc/net/tcp ] || exit 3
+cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -Eq "^ *[0-9]+: [0-9A-F]+:$1 [0-9A-F]+:0000 0A "
+`
+
+async function listensOn(connection: Connection, port: number, signal: AbortSignal) {
+  const hex = port.toString(16).toUpperCase().padStart(4, '0')
+  const argv = ['sh', '-c', listensScript, 'quorate-listens', hex]
+  const { code } = await connection.run(argv, { reads: true, timeoutMs: 10_000, signal })
+  return code === 0 ? 'yes' : code === 1 ? 'no' : 'unknown'
+}

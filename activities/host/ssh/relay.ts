@@ -1,0 +1,131 @@
+import { Duplex } from 'node:stream'
+import type { ClientChannel } from 'ssh2'
+import { AfterMark } from './after-mark.ts'
+import { Tail } from './tail.ts'
+
+/** A connection from a host. `failed`: the host tried, and it gave this error. `cannot`: the host could not try. */
+export type Dialled = { readonly stream: Duplex } | { readonly failed: string } | { readonly cannot: string }
+
+const perl = String.raw`
+use Socket qw(:DEFAULT getaddrinfo IPPROTO_TCP TCP_NODELAY);
+$| = 1;
+my ($why, @all) = getaddrinfo($ARGV[0], $ARGV[1], { socktype => SOCK_STREAM });
+for (@all) {
+  my $s;
+  socket($s, $_->{family}, SOCK_STREAM, 0) && connect($s, $_->{addr}) or $why = "$!", next;
+  setsockopt($s, IPPROTO_TCP, TCP_NODELAY, 1);
+  binmode $_ for $s, STDIN, STDOUT;
+  print "open\n";
+  while (1) {
+    my $ready = '';
+    vec($ready, $_, 1) = 1 for 0, fileno $s;
+    select($ready, undef, undef, undef);
+    for ([\*STDIN, $s], [$s, \*STDOUT]) {
+      next unless vec($ready, fileno $_->[0], 1);
+      sysread($_->[0], my $data, 65536) or exit;
+      substr($data, 0, syswrite($_->[1], $data) || exit) = '' while length $data;
+    }
+  }
+}
+print "failed $why\n";
+`
+
+const python = String.raw`
+import os, select, socket, sys
+try:
+    s = socket.create_connection((sys.argv[1], int(sys.argv[2])))
+except OSError as error:
+    print("failed", error.strerror)
+    sys.exit()
+s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+os.write(1, b"open\n")
+while True:
+    for ready in select.select([0, s.fileno()], [], [])[0]:
+        data = os.read(ready, 65536)
+        if not data:
+            sys.exit()
+        while data:
+            data = data[os.write(1 if ready else s.fileno(), data):]
+`
+
+/** The reader of stdin is in the background and needs it as descriptor 4, or it would get /dev/null. */
+const bash = String.raw`
+exec 3<>"/dev/tcp/$1/$2" 4<&0 || { echo failed; exit; }
+echo open
+cat <&3 & down=$!
+{ cat <&4 >&3; kill "$down"; } >/dev/null 2>&1 & exec 3>&-
+wait "$down"
+`
+
+/** socat and nc do not say when they have connected, so they connect once before. */
+const script = String.raw`
+LC_ALL=C; export LC_ALL; unset BASH_ENV
+has() { command -v "$1" >/dev/null 2>&1; }
+if has perl && perl -e 'use Socket "getaddrinfo"' 2>/dev/null; then exec perl -e "$3" -- "$1" "$2"; fi
+if has python3 && python3 -I -S -c 'import select, socket' 2>/dev/null; then exec python3 -I -S -c "$4" "$1" "$2"; fi
+if has bash; then exec bash --norc -c "$5" quorate-relay "$1" "$2"; fi
+if has socat; then
+  case $1 in *:*) to="TCP6:[$1]:$2" ;; *) to="TCP:$1:$2" ;; esac
+  socat -u /dev/null "$to" || { echo failed; exit; }
+  echo open; exec socat -t 0 - "$to,nodelay"
+fi
+for nc in ncat nc; do
+  has "$nc" || continue
+  "$nc" -v -z "$1" "$2" >&2 || { echo failed; exit; }
+  echo open; exec "$nc" "$1" "$2"
+done
+echo none
+`
+
+/** The command that joins its stdin and stdout to a TCP port. Its first line is `open`, `failed` or `none`. */
+export const relayArgv = (address: string, port: number): readonly string[] => [
+  ...['sh', '-c', script, 'quorate-relay'],
+  ...[address, `${port}`, perl, python, bash],
+]
+
+const noProgram =
+  'it has none of perl, python3, bash, socat and nc to relay a connection. Install one of them, or set AllowTcpForwarding in its sshd_config'
+
+/** Waits until the relay command on this channel has connected. */
+export function relayOn(channel: ClientChannel, signal: AbortSignal): Promise<Dialled> {
+  return new Promise((resolve) => {
+    const [stdout, stderr, said] = [new AfterMark(), new AfterMark(), new Tail(300)]
+    let line = Buffer.alloc(0)
+    const abort = () => channel.close()
+    const readLine = (chunk: Buffer): void => {
+      line = Buffer.concat([line, stdout.rest(chunk)]).subarray(0, 64 * 1024)
+      if (!line.subarray(0, opened.length).equals(opened)) return
+      signal.removeEventListener('abort', abort)
+      channel.off('data', readLine).pause()
+      resolve({ stream: streamOf(channel, line.subarray(opened.length)) })
+    }
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort, { once: true })
+    channel.on('error', () => {}).on('data', readLine)
+    channel.stderr.on('data', (chunk: Buffer) => said.push(stderr.rest(chunk)))
+    channel.once('close', () => {
+      const [, word, why = ''] = /^(\w+) ?(.{0,200})/.exec(line.toString()) ?? []
+      const last = (said.text() || stderr.unmarked || stdout.unmarked).trim().split('\n').at(-1)
+      if (word === 'failed') resolve({ failed: why || (last ?? '') })
+      else
+        resolve({ cannot: word === 'none' ? noProgram : `the relay command ended (${last || 'no output'})` })
+    })
+  })
+}
+
+const opened = Buffer.from('open\n')
+
+function streamOf(channel: ClientChannel, first: Buffer): Duplex {
+  const stream = new Duplex({
+    read: () => void channel.resume(),
+    write: (chunk: Buffer, _encoding, done) => void channel.write(chunk, () => done()),
+    destroy: (error, done) => {
+      channel.removeAllListeners('data').resume().destroy()
+      done(error)
+    },
+  })
+  if (first.length > 0) stream.push(first)
+  channel.on('data', (chunk: Buffer) => stream.push(chunk) || channel.pause())
+  channel.once('end', () => stream.push(null))
+  return stream
+}
