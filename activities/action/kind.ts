@@ -23,7 +23,7 @@ export interface ClusterKind {
   /** Before data is copied: checks that it is the right data. */
   guardTaking(context: ActionContext, taking: Taking): Promise<readonly Refusal[]>
   /** Before a runbook with `quorum: lost` does harm: checks that the quorum is lost. */
-  guardQuorumLost(context: ActionContext, cluster: string): Promise<void>
+  guardQuorumLost(context: ActionContext, cluster: string): Promise<readonly Refusal[]>
   /** The cluster as a plan sees it. Members that do not answer are included. */
   snapshot(context: ActionContext, cluster: Cluster): Promise<ClusterSnapshot>
   /** The state of every member, for people who watch a run. */

@@ -29,8 +29,7 @@ export async function guarded(
       throw new InputError(
         'The runbook does not say which cluster has lost its quorum. Write "cluster:" at its top.',
       )
-    await kind(name).guardQuorumLost(context, name)
-    return []
+    return kind(name).guardQuorumLost(context, name)
   }
   if (takes) return kind(takes.cluster).guardTaking(context, takes)
   return disrupts ? kind(disrupts.cluster).guardDisruption(context, disrupts) : []

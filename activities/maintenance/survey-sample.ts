@@ -1,5 +1,5 @@
 import { judgeLog } from '../etcd/managers/exit-cause.ts'
-import { quorumOf } from '../etcd/look/assess.ts'
+import { quorumOf, summaryOf } from '../etcd/look/assess.ts'
 import { type Inspection, type MemberView, unknownLag } from '../etcd/look/inspection.ts'
 import type { DatabaseSeen, HostSeen, Surveyed, Way } from './survey-view.ts'
 
@@ -39,6 +39,7 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
       clusterId: 'c1',
       voters,
       quorum,
+      ...pickQuorum(members, voters),
       leader: members.find(({ isLeader }) => isLeader)?.name ?? '',
       margin: members.filter(({ healthy }) => healthy).length - quorum,
       healthy: members.every(({ healthy }) => healthy),
@@ -79,8 +80,14 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
   }
 }
 
+function pickQuorum(members: readonly MemberView[], voters: number) {
+  const { quorumLives, quorumWhy, strays } = summaryOf(members, voters)
+  return { quorumLives, quorumWhy, strays }
+}
+
 export const down: Partial<MemberView> = {
   reachable: false,
+  serves: 'no',
   healthy: false,
   isLeader: false,
   version: '',
@@ -111,6 +118,8 @@ function memberOf(at: number, { member }: Sample): MemberView {
     host: `h${at}`,
     peerHost: `h${at}`,
     reachable: true,
+    serves: 'yes',
+    stray: false,
     healthy: true,
     why: '',
     isLeader: at === 1,

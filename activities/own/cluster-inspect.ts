@@ -5,6 +5,9 @@ const member = z.strictObject({
   name: z.string().describe('The name of the member'),
   host: z.string().describe('Its host'),
   reachable: z.boolean().describe('It answers'),
+  serves: z
+    .enum(['yes', 'no', 'unknown'])
+    .describe('It answers clients. "no" only if it is known to be down'),
   healthy: z.boolean().describe('It is healthy'),
   why: z.string().describe('Why it is not healthy; "" if it is'),
   isLeader: z.boolean().describe('It leads'),
@@ -24,7 +27,9 @@ export const clusterInspect = defineAction({
     healthy: z.boolean().describe('All members are healthy'),
     margin: z
       .int()
-      .describe('How many voting members could fail before the quorum is lost; negative if it is'),
+      .describe(
+        'How many voting members could fail before the quorum is lost; negative if too few are known to be healthy',
+      ),
     leader: z.string().describe('The member that leads; "" if there is none'),
     problems: z.array(z.string()).describe('What is wrong, one sentence each'),
     members: z.array(member).describe('All members'),

@@ -7,6 +7,7 @@ const member = (name: string): MemberStatus => ({
   name,
   host: `host-of-${name}`,
   reachable: true,
+  serves: 'no',
   healthy: false,
   why: 'It names no leader.',
   isLeader: false,

@@ -74,6 +74,7 @@ test('what counts up by itself makes no line', () => {
     name: 'm',
     host: 'h',
     reachable: true,
+    serves: 'yes' as const,
     healthy: true,
     why: '',
     isLeader: true,

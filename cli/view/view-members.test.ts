@@ -12,6 +12,7 @@ const member = (name: string, more: Partial<MemberStatus> = {}): MemberStatus =>
   name,
   host: `host-of-${name}`,
   reachable: true,
+  serves: 'yes',
   healthy: true,
   why: '',
   version: '3.6.16',
@@ -31,6 +32,7 @@ const run = (members: readonly MemberStatus[], ageMs = 800): RunSnapshot => ({
 
 const away = member('etcd-2', {
   reachable: false,
+  serves: 'no',
   healthy: false,
   version: '',
   lag: 2_147_483_647,
@@ -60,6 +62,12 @@ describe('the members', () => {
   })
   test('say that nobody leads', () => {
     expect(memberLines(run([away]), options)[1]).toBe('Members: 0 of 1 healthy, no leader')
+  })
+  test('say what is unknown', () => {
+    expect(memberLines(run([{ ...away, serves: 'unknown', why: 'timed out' }]), options).slice(1)).toEqual([
+      'Members: 0 of 1 healthy, 1 unknown',
+      '  ? etcd-2  host-of-etcd-2  unknown for 12.3 s: timed out',
+    ])
   })
   test('share a line where there is little room', () => {
     expect(memberLines(run(three), { ...options, brief: true })).toEqual([

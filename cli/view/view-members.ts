@@ -49,9 +49,15 @@ function memberLine(member: MemberStatus, widths: Widths, { columns, colour, now
   return `  ${styled(mark, style, colour)} ${text}`
 }
 
-function markOf({ healthy, reachable, isLearner }: MemberStatus): readonly [mark: string, style: Style] {
+function markOf({
+  healthy,
+  reachable,
+  serves,
+  isLearner,
+}: MemberStatus): readonly [mark: string, style: Style] {
   if (healthy) return ['✔', 'green']
-  return reachable && isLearner ? ['○', 'yellow'] : ['✖', 'red']
+  if (reachable && isLearner) return ['○', 'yellow']
+  return serves === 'unknown' ? ['?', 'yellow'] : ['✖', 'red']
 }
 
 /** Under load, members are always some entries behind. A smaller number is not shown. */
@@ -61,8 +67,9 @@ function stateOf(member: MemberStatus, now: number): string {
   const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
   if (!reachable) {
     const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
-    const reason = why.replace(/^.* does not answer: /, '')
-    return plainLine(`unreachable${lasted}${reason === '' ? '' : `: ${reason}`}`)
+    const reason = why.replace(/^.* (does not answer|rejects the request): /, '')
+    const state = member.serves === 'no' ? 'unreachable' : 'unknown'
+    return plainLine(`${state}${lasted}${reason === '' ? '' : `: ${reason}`}`)
   }
   const role = isLeader ? 'leads' : isLearner ? 'learner' : ''
   const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''

@@ -28,7 +28,7 @@ export const ownKindSchema = z.strictObject({
   member: z
     .string()
     .describe(
-      'A read action that says how the member on `host` is. Outputs: healthy (boolean) and why (string); also leader (boolean) and version (string), if there are any.',
+      'A read action that says how the member on `host` is. Outputs: healthy (boolean) and why (string); also leader (boolean) and version (string), if there are any. down (boolean) is true only if the member certainly does not run; it may then be stopped without asking `spare`.',
     ),
   spare: z
     .string()

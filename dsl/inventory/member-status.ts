@@ -6,6 +6,8 @@ export interface MemberStatus {
   readonly name: string
   readonly host: string
   readonly reachable: boolean
+  /** It answers clients. `no` is proven; silence is `unknown`. */
+  readonly serves: 'yes' | 'no' | 'unknown'
   readonly healthy: boolean
   /** Why the member is not healthy. Empty if it is. */
   readonly why: string
@@ -32,7 +34,9 @@ export function standingText({ atMs, members }: ClusterStatus, nowMs: number): s
   // A healthy member of etcd follows a leader, and other systems may have none.
   const led = well > 0 || members.some(({ isLeader, reachable }) => isLeader && reachable)
   const when = age < FRESH_MS ? '' : `, as seen ${elapsed(age)} ago`
-  return `Members: ${well} of ${members.length} healthy${led ? '' : ', no leader'}${when}`
+  const unknown = members.filter(({ serves }) => serves === 'unknown').length
+  const rest = unknown > 0 ? `, ${unknown} unknown` : led ? '' : ', no leader'
+  return `Members: ${well} of ${members.length} healthy${rest}${when}`
 }
 
 /** `standingText` with the names of unhealthy members. */
@@ -68,19 +72,25 @@ const fieldTypes = {
   isLearner: 'boolean',
   version: 'string',
   lag: 'number',
-} as const satisfies Readonly<Record<Exclude<keyof MemberStatus, 'unreachableSinceMs'>, string>>
+} as const satisfies Readonly<Record<Exclude<keyof MemberStatus, 'unreachableSinceMs' | 'serves'>, string>>
 
-const isMemberStatus = (member: unknown): member is MemberStatus =>
+/** Older workers and records do not have `serves`. */
+type Reported = Omit<MemberStatus, 'serves'> & { readonly serves?: unknown }
+
+const isMemberStatus = (member: unknown): member is Reported =>
   isRecord(member) && Object.entries(fieldTypes).every(([field, type]) => typeof member[field] === type)
 
 /** Copies only the fields of `MemberStatus`. Outputs of actions have more. */
-function onlyStatus(member: MemberStatus): MemberStatus {
+function onlyStatus(member: Reported): MemberStatus {
   const { name, host, reachable, healthy, why, isLeader, isLearner, version, lag, unreachableSinceMs } =
     member
   return {
     name,
     host,
     reachable,
+    serves:
+      (['yes', 'no', 'unknown'] as const).find((one) => one === member.serves) ??
+      (healthy ? 'yes' : 'unknown'),
     healthy,
     why,
     isLeader,

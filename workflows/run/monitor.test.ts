@@ -171,6 +171,7 @@ test('the status has the members that a step has read', async () => {
     name: 'etcd-1',
     host: 'h1',
     reachable: true,
+    serves: 'yes',
     healthy: true,
     why: '',
     isLeader: true,

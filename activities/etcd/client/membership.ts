@@ -1,29 +1,76 @@
-import { type Cluster, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { isIP } from 'node:net'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { ActionError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { ifAnswered } from './errors.ts'
+import { mainCluster } from './main-cluster.ts'
 
-/** Reads the membership through the quorum, from the first host that answers. Throws `EtcdError` if none does. */
+/** The membership that the member on a host has read through a quorum. */
+export interface HostMembership {
+  readonly host: string
+  readonly membership: Membership
+}
+
+/** Leaves out the answers of members that have strayed. Returns `undefined` if it is unknown which ones have. Pure. */
+export function ofMainCluster(answers: readonly HostMembership[]): readonly HostMembership[] | undefined {
+  const claims = answers.map((answer) => {
+    const { clusterId, answeredBy, members } = answer.membership
+    return { answer, clusterId, memberId: answeredBy, members, reads: true }
+  })
+  return mainCluster(claims, claims.length)?.map(({ answer }) => answer)
+}
+
+/** Says that the hosts belong to several clusters. */
+export function whySeveralClusters(name: string, answers: readonly HostMembership[]): string {
+  const each = answers.map(({ host, membership }) => `${host} to ${membership.clusterId}`)
+  return `The hosts of ${name} belong to different clusters: ${each.join(', ')}. Find out which one is right before you change anything.`
+}
+
+/** Returns the first answer of the main cluster. Throws the error of a host if none answers. */
+async function firstOfMainCluster(
+  { name }: EtcdCluster,
+  hosts: readonly string[],
+  ask: (host: string) => Promise<Membership>,
+): Promise<HostMembership> {
+  const settled = await Promise.allSettled(hosts.map(async (host) => ({ host, membership: await ask(host) })))
+  const answers = settled.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
+  if (answers.length === 0) throw firstFailure(settled)
+  const [first] = ofMainCluster(answers) ?? []
+  if (first) return first
+  throw new ActionError(whySeveralClusters(name, answers))
+}
+
+/** Reads the membership through the quorum. Throws `EtcdError` if no host answers. */
 export async function quorumMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},
 ): Promise<Membership> {
-  const answers = await Promise.allSettled(hosts.map((host) => etcd.endpoint(host).members(true, options)))
-  const answered = answers.find((answer) => answer.status === 'fulfilled')
-  if (answered) return answered.value
-  throw firstFailure(answers)
+  return (await firstOfMainCluster(etcd, hosts, (host) => etcd.endpoint(host).members(true, options)))
+    .membership
 }
 
-/** Reads the membership through the quorum from every host. Hosts that do not answer are left out. */
+/** Reads the membership through the quorum from every host. Hosts that do not answer or have strayed are left out. */
 export async function everyMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly Membership[]> {
-  const answers = hosts.map((host) => ifAnswered(etcd.endpoint(host).members(true, options)))
-  return (await Promise.all(answers)).filter((answer) => answer !== undefined)
+  const asked = hosts.map(async (host) => {
+    const membership = await ifAnswered(etcd.endpoint(host).members(true, options))
+    return membership ? [{ host, membership }] : []
+  })
+  const answers = (await Promise.all(asked)).flat()
+  return (ofMainCluster(answers) ?? answers).map(({ membership }) => membership)
+}
+
+/** Reads a key through the quorum and then the membership, because the list alone may be out of date on etcd 3.4. */
+export async function readMembership(endpoint: EtcdEndpoint, options: CallOptions): Promise<Membership> {
+  await endpoint.readThroughQuorum(options)
+  return endpoint.members(true, options)
 }
 
 /** Returns the client of the first host whose member can read through the quorum. */
@@ -32,22 +79,66 @@ export async function servingEndpoint(
   hosts: readonly string[],
   options: CallOptions = {},
 ): Promise<EtcdEndpoint> {
-  const reads = await Promise.allSettled(hosts.map((host) => etcd.endpoint(host).readThroughQuorum(options)))
-  const host = hosts[reads.findIndex((read) => read.status === 'fulfilled')]
-  if (host !== undefined) return etcd.endpoint(host)
-  throw firstFailure(reads)
+  const { host } = await firstOfMainCluster(etcd, hosts, (each) =>
+    readMembership(etcd.endpoint(each), options),
+  )
+  return etcd.endpoint(host)
 }
 
 /** Returns a member's name. A member that never started has none and gets a substitute with its ID. */
 export const nameOrId = ({ name, id }: Pick<EtcdMember, 'name' | 'id'>): string =>
   name || `(not started ${id})`
 
-/** Returns the host in the inventory that has the peer URL of a member, or `undefined`. */
+/**
+ * Returns the host in the inventory that a member's peer URLs point to, or `undefined`. The scheme does not matter. A DNS
+ * name that the inventory does not know stands for the host on which the inventory has this member.
+ */
 export function hostOfPeer(
-  { etcd }: Cluster,
-  { peerUrls }: Pick<EtcdMember, 'peerUrls'>,
+  cluster: Cluster,
+  { peerUrls, name = '' }: Pick<EtcdMember, 'peerUrls'> & { readonly name?: string },
 ): string | undefined {
-  return Object.entries(etcd).find(([, layout]) => peerUrls.includes(peerUrl(layout)))?.[0]
+  const places = peerUrls.flatMap(placeOf)
+  const known = places.map((place) => hostAt(cluster, place, 'peerPort')).find((host) => host !== undefined)
+  if (known !== undefined || !Object.hasOwn(cluster.members, name)) return known
+  const host = cluster.members[name] ?? ''
+  const port = cluster.etcd[host]?.peerPort
+  return places.some((place) => place.port === port && isIP(place.address) === 0) ? host : undefined
+}
+
+/** Returns true if a client URL can be that of a host: it has its port, and no address of another machine. */
+export function isClientUrlOf(cluster: Cluster, host: string, url: string): boolean {
+  return placeOf(url).some((place) => {
+    if (place.address === normalAddress(cluster.etcd[host]?.clientAddress ?? ''))
+      return place.port === cluster.etcd[host]?.clientPort
+    const known = hostAt(cluster, place, 'clientPort')
+    if (known !== undefined) return known === host
+    const { address, port } = place
+    const own = isIP(address) === 0 || isLoopback(address) || ['0.0.0.0', '::'].includes(address)
+    return own && port === cluster.etcd[host]?.clientPort
+  })
+}
+
+interface Place {
+  readonly address: string
+  readonly port: number
+}
+
+function placeOf(url: string): readonly Place[] {
+  const [, address, port] = /^\w+:\/\/(.+):(\d+)\/?$/.exec(url) ?? []
+  return address === undefined ? [] : [{ address: normalAddress(address), port: Number(port) }]
+}
+
+/** Finds a host by the address of its etcd, or else by its name. */
+function hostAt(
+  { etcd }: Cluster,
+  { address, port }: Place,
+  field: keyof Pick<EtcdLayout, 'peerPort' | 'clientPort'>,
+): string | undefined {
+  const hosts = Object.entries(etcd).filter(([, layout]) => layout[field] === port)
+  const found =
+    hosts.find(([, layout]) => normalAddress(layout.address) === address) ??
+    hosts.find(([host]) => normalAddress(host) === address)
+  return found?.[0]
 }
 
 function firstFailure(answers: readonly PromiseSettledResult<unknown>[]): unknown {

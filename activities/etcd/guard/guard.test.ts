@@ -1,12 +1,13 @@
 import { expect, test } from '@jest/globals'
-import { quorumOf } from '../look/assess.ts'
+import { quorumOf, summaryOf } from '../look/assess.ts'
 import { refusalsOfPause, refusalsOfRemoval, refusalsOfStop } from './guard.ts'
+import { quorumSeats, whyNotAdd, whyNotPromote } from './projected-quorum.ts'
 import type { Inspection, MemberView } from '../look/inspection.ts'
 
 const whyNotDisrupt = (...asked: Parameters<typeof refusalsOfStop>) => refusalsOfStop(...asked)[0]?.why
 const whyNotPause = (...asked: Parameters<typeof refusalsOfPause>) => refusalsOfPause(...asked)[0]?.why
 
-type Kind = 'well' | 'down' | 'lagging' | 'learner' | 'unstarted'
+type Kind = 'well' | 'down' | 'unknown' | 'lagging' | 'learner' | 'unstarted'
 
 /** Members m1, m2, …; the first is the leader. */
 function cluster(...kinds: readonly Kind[]): Inspection {
@@ -14,6 +15,7 @@ function cluster(...kinds: readonly Kind[]): Inspection {
   const voters = kinds.filter((kind) => kind !== 'learner' && kind !== 'unstarted').length
   const quorum = quorumOf(voters)
   return {
+    ...summaryOf(members, voters),
     clusterId: 'c',
     voters,
     quorum,
@@ -51,7 +53,9 @@ function view(name: string, kind: Kind, isLeader: boolean): MemberView {
     id: name,
     host: name,
     peerHost: name,
-    reachable: kind !== 'down',
+    reachable: kind !== 'down' && kind !== 'unknown',
+    serves: kind === 'well' || kind === 'lagging' ? 'yes' : kind === 'unknown' ? 'unknown' : 'no',
+    stray: false,
     healthy,
     ...{
       why: healthy ? '' : `${name} is ${kind}`,
@@ -113,6 +117,27 @@ test.each<[string, Inspection, string, RegExp | undefined]>([
   ['the learner beside a single voter', cluster('well', 'learner'), 'm2', may],
   ['the learner beside a dead voter', cluster('well', 'down', 'well', 'learner'), 'm4', may],
   ['a dead one of five beside another', cluster('well', 'down', 'down', 'well', 'well'), 'm2', may],
+  ['an unknown one, the others well', cluster('well', 'well', 'unknown'), 'm3', may],
+  ['three, another unknown', cluster('well', 'unknown', 'well'), 'm3', /must all be well, and m2 is unknown/],
+  [
+    'an unknown one of five beside a dead one',
+    cluster('well', 'unknown', 'down', 'well', 'well'),
+    'm2',
+    /m3 is down/,
+  ],
+  [
+    'a lagging one of five beside a dead one',
+    cluster('well', 'lagging', 'down', 'well', 'well'),
+    'm2',
+    /m3 is down/,
+  ],
+  ['a dead one of five beside an unknown one', cluster('well', 'unknown', 'down', 'well', 'well'), 'm3', may],
+  [
+    'a dead one of three beside an unknown one',
+    cluster('well', 'unknown', 'down'),
+    'm3',
+    /1 of 3 voters would be left/,
+  ],
   [
     'a dead one of three beside another',
     cluster('well', 'down', 'down'),
@@ -157,6 +182,12 @@ test.each<[string, Inspection, readonly string[]]>([
     { ...cluster('well', 'down', 'well'), alarms: ['CORRUPT on m2'], leader: '' },
     ['health', 'alarm', 'leader', 'quorum'],
   ],
+  ['nobody can be asked', cluster('unknown', 'unknown', 'unknown'), ['health', 'identity', 'quorum']],
+  [
+    'an unknown one, and an alarm of another',
+    { ...cluster('well', 'well', 'unknown'), alarms: ['NOSPACE on m1'] },
+    ['alarm'],
+  ],
   [
     'two clusters, which nobody may let pass',
     { ...cluster('well', 'well', 'well'), clusterId: '' },
@@ -171,11 +202,20 @@ test.each<[string, Inspection, string, number, readonly string[]]>([
   ['one of three, a margin of none', cluster('well', 'well', 'well'), 'm3', 0, []],
   ['one of three beside a dead one', cluster('well', 'down', 'well'), 'm3', 0, ['quorum']],
   ['one of three beside a dead one, more margin', cluster('well', 'down', 'well'), 'm3', 1, ['quorum']],
+  ['a dead one of three', cluster('well', 'well', 'down'), 'm3', 1, []],
+  ['an unknown one of three, which may serve', cluster('well', 'well', 'unknown'), 'm3', 1, ['margin']],
+  ['one of three beside an unknown one', cluster('well', 'unknown', 'well'), 'm3', 0, ['quorum']],
   ['the only voter', cluster('well', 'learner'), 'm1', 0, ['last']],
   ['a learner', cluster('well', 'learner'), 'm2', 1, []],
   ['one that is gone', cluster('well', 'well', 'well'), 'm9', 1, []],
 ])('a removal: %s', (_what, seen, member, margin, guards) => {
   expect(refusalsOfRemoval(seen, { member, id: '', margin }).map(({ guard }) => guard)).toEqual(guards)
+})
+
+test('no member is added or promoted on the strength of unknown voters, and the quorum is not called lost', () => {
+  const seats = quorumSeats(cluster('well', 'unknown', 'unknown', 'learner').members)
+  expect(whyNotAdd(seats, true)).toMatch(/^too few voters are known to be healthy/)
+  expect(whyNotPromote(seats, 'm4')).toMatch(/^too few voters are known to be healthy/)
 })
 
 const full = { alarms: ['NOSPACE on m1', 'NOSPACE on m2'] }
@@ -205,6 +245,8 @@ test.each<[string, Inspection, string, boolean, RegExp | undefined]>([
   ],
   ['it is not well itself', cluster('well', 'well', 'lagging'), 'm3', false, /not healthy: m3 is lagging/],
   ['another is down', cluster('well', 'down', 'well'), 'm3', false, /m2 is down/],
+  ['it is unknown', cluster('well', 'well', 'unknown'), 'm3', true, /m3 is unknown/],
+  ['another is unknown', cluster('well', 'unknown', 'well'), 'm3', true, /m2 is unknown/],
   ['another is down, an outage accepted', cluster('well', 'down', 'well'), 'm3', true, /m2 is down/],
   ['the only one', cluster('well'), 'm1', false, /only voter/],
   ['the only one, an outage accepted', cluster('well'), 'm1', true, may],

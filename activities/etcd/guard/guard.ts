@@ -1,4 +1,5 @@
 import type { ActionContext, Disruption, Pause, Removal, Taking } from '../../action/action.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import { checkTwice } from '../../kind/check-twice.ts'
 import type { Refusal } from '../../action/kind.ts'
@@ -8,8 +9,17 @@ import { type DataSeen, inspectAsItIs, inspectWithData } from '../look/as-it-is.
 import { quorumOf } from '../look/assess.ts'
 import type { Inspection, MemberView } from '../look/inspection.ts'
 import { whyKeepData, whyNotTakeData } from '../look/judge-data.ts'
+import { examineSilent } from '../look/silent-member.ts'
 import { memberMeant } from './member-change.ts'
-import { formerIdsOn, memberOn, occupantOf, whyForeign, whyShared } from './occupant.ts'
+import {
+  formerIdsOn,
+  isLeftOut,
+  isOwnStray,
+  memberOn,
+  occupantOf,
+  whyForeign,
+  whyShared,
+} from './occupant.ts'
 import { quorumSeats, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
 import { minorOf } from '../client/versions.ts'
 
@@ -39,23 +49,63 @@ async function guardStop(
   return checkTwice(context, async () => {
     const looked = await inspectWithData(context, name)
     const { seen } = looked
-    const member = memberOn(seen, host, occupant)
-    const foreign = whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
-    return {
-      what: `${member ?? 'etcd'} on ${host} was not taken out of service`,
-      refusals:
-        foreign === undefined
-          ? [...refusalsOfStop(seen, member, alone), ...refusalsOfData(looked, member)]
-          : refusal('identity', foreign),
-    }
+    const former = isLeftOut(cluster, seen, host)
+    const member = former ? undefined : memberOn(seen, host, occupant)
+    const what = `${member ?? 'etcd'} on ${host} was not taken out of service`
+    const foreign = isOwnStray(cluster, seen, host, occupant)
+      ? undefined
+      : whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
+    if (foreign !== undefined) return { what, refusals: refusal('identity', foreign) }
+    if (member === undefined)
+      return { what, refusals: former ? [] : await refusalsOfUnnamed(context, cluster, seen, host) }
+    const refusals = await withSecondLook(context, cluster, { seen, member }, (known) => [
+      ...refusalsOfStop(known, member, alone),
+      ...refusalsOfData(looked, member),
+    ])
+    return { what, refusals }
   })
+}
+
+/** Without a membership, an etcd on a host that the inventory has as a spare may be a voter. */
+async function refusalsOfUnnamed(
+  context: ActionContext,
+  cluster: Cluster,
+  seen: Inspection,
+  host: string,
+): Promise<readonly Refusal[]> {
+  if (seen.members.some(({ id }) => id !== '')) return []
+  const { state, why } = await examineSilent(context, cluster, { member: 'etcd', host })
+  if (state === 'down' || state === 'stalled') return []
+  return refusal(
+    'quorum',
+    `it is unknown whether it is a voter, because no member returned the membership. ${why}`,
+  )
+}
+
+/**
+ * Returns what `judge` refuses. If that may be only because the member is silent, first asks the hosts. A member that no
+ * host hears from adds nothing to the quorum.
+ */
+async function withSecondLook(
+  context: ActionContext,
+  cluster: Cluster,
+  { seen, member }: { readonly seen: Inspection; readonly member: string },
+  judge: (seen: Inspection) => readonly Refusal[],
+): Promise<readonly Refusal[]> {
+  const refusals = judge(seen)
+  const target = seen.byName[member]
+  if (refusals.length === 0 || target?.serves !== 'unknown' || target.reachable) return refusals
+  const { state } = await examineSilent(context, cluster, { member, host: target.peerHost || target.host })
+  if (state === 'alive' || state === 'unread') return refusals
+  const members = seen.members.map((view): MemberView => (view === target ? { ...view, serves: 'no' } : view))
+  return judge({ ...seen, members, byName: Object.fromEntries(members.map((view) => [view.name, view])) })
 }
 
 /**
  * Returns all reasons why a member must not be stopped now, because overriding one guard does not override the others.
  * Pure. `member` is `undefined` if the host runs no member of the cluster. The quorum depends neither on such a host nor
- * on a learner. An unhealthy member may be stopped if the others have a quorum. `alone` means that the runbook wants to
- * stop the only voter.
+ * on a learner. A member that is known not to serve may be stopped if the others have a quorum. `alone` means that
+ * the runbook wants to stop the only voter.
  */
 export function refusalsOfStop(
   seen: Inspection,
@@ -71,7 +121,11 @@ export function refusalsOfStop(
   const left = others.filter((view) => view.healthy && !view.isLearner).length
   const quorum = quorumOf(seen.voters)
   return [
-    ...(target.healthy ? [...refusalsOfOthers(unwell), ...refusalsOfAlarms(seen.alarms)] : []),
+    ...(target.serves === 'no' ? [] : refusalsOfOthers(unwell)),
+    // A member with an alarm of its own is replaced, and has to be stopped for that.
+    ...(target.serves === 'no'
+      ? []
+      : refusalsOfAlarms(seen.alarms.filter((alarm) => !isOwnAlarm(alarm, target)))),
     ...undecided(seen),
     ...(left < quorum
       ? refusal(
@@ -81,6 +135,9 @@ export function refusalsOfStop(
       : []),
   ]
 }
+
+const isOwnAlarm = (alarm: string, { name, healthy }: MemberView): boolean =>
+  !healthy && alarm.endsWith(` on ${name}`)
 
 const growFirst = 'Grow the cluster to three members first.'
 
@@ -127,13 +184,15 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
   return checkTwice(context, async () => {
     const looked = await inspectWithData(context, cluster)
     const { seen } = looked
+    const member = memberMeant(seen.members, removes.member, removes.id)?.name
+    const source = clusterNamed(context.inventory, cluster)
     return {
       what: `${removes.member} was not removed from ${cluster}`,
-      refusals: [
-        ...undecided(seen),
-        ...refusalsOfRemoval(seen, removes),
-        ...refusalsOfData(looked, memberMeant(seen.members, removes.member, removes.id)?.name),
-      ],
+      refusals: await withSecondLook(context, source, { seen, member: member ?? '' }, (known) => [
+        ...undecided(known),
+        ...refusalsOfRemoval(known, removes),
+        ...refusalsOfData(looked, member),
+      ]),
     }
   })
 }
@@ -150,6 +209,8 @@ function refusalsOfData({ seen, held }: DataSeen, member: string | undefined): r
 export function guardTaking(context: ActionContext, { cluster, by }: Taking): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
     const { seen, held } = await inspectWithData(context, cluster, ['NOSPACE'])
+    if (seen.clusterId === '' && seen.members.some(({ reachable }) => reachable))
+      return { what: `no data of ${cluster} was copied`, refusals: refusal('data', seen.quorumWhy) }
     const from = by === 'backup' || seen.leader === '' ? undefined : seen.leader
     const why = seen.voters === 1 ? undefined : whyNotTakeData(held, seen.quorum, from)
     return {
@@ -213,6 +274,8 @@ function whyNoLearner({ version }: Inspection, learner: boolean): string | undef
 }
 
 function undecided(seen: Inspection): readonly Refusal[] {
+  if (!seen.members.some(({ reachable }) => reachable))
+    return refusal('identity', `no member tells which cluster it belongs to. ${seen.quorumWhy}`)
   if (seen.clusterId === '') return refusal('identity', 'the members report different cluster IDs.')
   if (seen.leader === '') return refusal('leader', 'the members do not agree on a leader.')
   return []

@@ -1,13 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
-import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
+import {
+  type HostMembership,
+  ofMainCluster,
+  readMembership,
+  whySeveralClusters,
+} from '../client/membership.ts'
+import { mainCluster } from '../client/main-cluster.ts'
 
 /** The members through which the membership is read and changed. */
 export interface Voices {
@@ -27,16 +34,14 @@ export function voicesBut(context: ActionContext, name: string, member: string):
 
 /**
  * Reads the membership through the quorum. Waits for an election to end. Throws the `EtcdError` of a member if none
- * answers. Each member first reads a key through the quorum, because its member list may be out of date on etcd 3.4.
+ * answers.
  */
 export async function membershipNow(voices: Voices): Promise<Membership> {
   const endMs = Date.now() + electionMs
   for (;;) {
     const answers = await askAll(voices)
-    const [first, ...others] = answers.flatMap((answer) =>
-      answer.status === 'fulfilled' ? [answer.value] : [],
-    )
-    if (first) return ofOneCluster(voices.cluster, first, others)
+    const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
+    if (lists.length > 0) return ofOneCluster(voices.cluster, lists)
     const reason = bestReason(answers)
     if (!(reason instanceof EtcdError) || Date.now() > endMs) throw reason
     await sleep(200, undefined, { signal: voices.context.signal })
@@ -49,19 +54,15 @@ const electionMs = 8000
 function askAll({ cluster, context, hosts }: Voices) {
   const etcd = context.cluster(cluster.name)
   const { signal } = context
-  const ask = async (endpoint: EtcdEndpoint) => {
-    await endpoint.readThroughQuorum({ signal })
-    return endpoint.members(true, { signal })
-  }
-  return Promise.allSettled(hosts.map((host) => ask(etcd.endpoint(host))))
+  return Promise.allSettled(
+    hosts.map(async (host) => ({ host, membership: await readMembership(etcd.endpoint(host), { signal }) })),
+  )
 }
 
-function ofOneCluster({ name }: Cluster, first: Membership, others: readonly Membership[]): Membership {
-  const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId)
-  if (!foreign) return first
-  throw new RefusedError(
-    `The hosts of ${name} belong to two clusters, ${first.clusterId} and ${foreign.clusterId}. Find out which one is right before you change anything.`,
-  )
+function ofOneCluster({ name }: Cluster, lists: readonly HostMembership[]): Membership {
+  const [first] = ofMainCluster(lists) ?? []
+  if (first) return first.membership
+  throw new RefusedError(whySeveralClusters(name, lists), { guard: 'identity' })
 }
 
 /** Returns the error of a failed call. Prefers an error from a member that answered over "unreachable". */
@@ -80,17 +81,23 @@ export async function leadingEndpoint({ cluster, context, hosts }: Voices): Prom
   const { signal } = context
   const statuses = await Promise.allSettled(
     hosts.map(async (host) => {
-      const status = await etcd.endpoint(host).status({ signal })
-      return { host, ...status }
+      const endpoint = etcd.endpoint(host)
+      const [status, membership] = await Promise.all([
+        endpoint.status({ signal }),
+        ifAnswered(endpoint.members(false, { signal })),
+      ])
+      return { host, ...status, members: membership?.members, reads: status.leader !== '0' }
     }),
   )
   const answered = statuses.flatMap((status) => (status.status === 'fulfilled' ? [status.value] : []))
-  const serving =
-    answered.find(({ leader, memberId }) => leader === memberId) ??
-    answered.find(({ leader }) => leader !== '0')
+  // A member that has strayed leads too.
+  const own = mainCluster(answered, answered.length) ?? []
+  const serving = own.find(({ leader, memberId }) => leader === memberId) ?? own.find(({ reads }) => reads)
   if (serving) return etcd.endpoint(serving.host)
   throw answered.length > 0
-    ? new ActionError(`No member of ${cluster.name} sees a leader. Wait for the election, then retry.`)
+    ? new ActionError(
+        `The members of ${cluster.name} name no common leader. Wait for the election, then retry.`,
+      )
     : bestReason(statuses)
 }
 
@@ -181,7 +188,7 @@ function seen<Done>({ found, voices }: Change<Done>, overdue: () => Error): Prom
 
 /**
  * Finds a member by its ID if one is given, or else by its name. Returns `undefined` if there is none. Throws
- * `InputError` if several members have that name.
+ * `RefusedError` if several members have that name.
  */
 export function memberMeant<Member extends Pick<EtcdMember, 'id' | 'name'>>(
   members: readonly Member[],
@@ -192,7 +199,8 @@ export function memberMeant<Member extends Pick<EtcdMember, 'id' | 'name'>>(
     (member) => member.id !== '' && (id === '' ? member.name === name : member.id === id),
   )
   if (found.length < 2) return found[0]
-  throw new InputError(
+  throw new RefusedError(
     `Several members have the name ${name} (${found.map((member) => member.id).join(', ')}). Specify the ID.`,
+    { guard: 'identity' },
   )
 }

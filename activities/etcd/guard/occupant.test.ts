@@ -1,6 +1,15 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type Inventory, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { formerIdsOn, memberOn, type Occupant, whyForeign, whyShared } from './occupant.ts'
+import { supposedInspection } from '../look/supposed-inspection.ts'
+import {
+  formerIdsOn,
+  isLeftOut,
+  isOwnStray,
+  memberOn,
+  type Occupant,
+  whyForeign,
+  whyShared,
+} from './occupant.ts'
 
 const ours = { clusterId: 'c', memberId: '1' }
 const theirs = { clusterId: 'd', memberId: '9' }
@@ -97,4 +106,35 @@ test.each<[string, Cluster, RegExp | undefined]>([
     clusters: { a, b: other },
   }
   expect(whyShared(inventory, a, 'h1') ?? 'let').toMatch(refusal ?? /^let$/)
+})
+
+const peer = (id: string, address: string) => ({ id, peerUrls: [`http://${address}:2380`] })
+
+test.each<[string, Occupant['members'], 'yes' | 'unknown', boolean]>([
+  ['alone', [peer('9', 'localhost')], 'yes', true],
+  ['with another host of this cluster', [peer('9', '10.0.0.1'), peer('8', '10.0.0.2')], 'yes', true],
+  [
+    'with a host that this cluster does not have',
+    [peer('9', '10.0.0.1'), peer('8', '10.0.0.7')],
+    'yes',
+    false,
+  ],
+  ['with unknown others', undefined, 'yes', false],
+  ['alone, beside a quorum that is unknown', [peer('9', 'localhost')], 'unknown', false],
+])('a stray that runs %s may be stopped: %#', (_what, list, quorumLives, own) => {
+  const at = (address: string) => ({ ...layout('a', '/a'), address })
+  const demo = cluster('demo', { 'host-1': at('10.0.0.1'), 'host-2': at('10.0.0.2') }, {})
+  const seen = supposedInspection({ members: [{ stray: true }, {}, {}], quorumLives })
+  const occupant = { stopped: false, answers: theirs, ...(list && { members: list }) }
+  expect(isOwnStray(demo, seen, 'host-1', occupant)).toBe(own)
+})
+
+test('a host is left out only while no member is on it', () => {
+  const demo = { ...cluster('demo', {}, {}), leftOut: ['host-1', 'host-4'] }
+  const seen = supposedInspection({})
+  expect(['host-1', 'host-4', 'host-5'].map((name) => isLeftOut(demo, seen, name))).toEqual([
+    false,
+    true,
+    false,
+  ])
 })

@@ -4,7 +4,10 @@ import { dataDirectories } from '../../host/files/data-directories.ts'
 import type { Identity } from '../../host/files/wal-head.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { serviceState } from '../managers/manager.ts'
-import { ifAnswered } from '../client/errors.ts'
+import type { EtcdMember } from '../client/answers.ts'
+import { EtcdError, ifAnswered } from '../client/errors.ts'
+import { hostOfPeer } from '../client/membership.ts'
+import { isRejection } from '../look/serving.ts'
 import type { Inspection } from '../look/inspection.ts'
 
 /** The member that a host runs. */
@@ -13,6 +16,8 @@ export interface Occupant {
   readonly stopped: boolean
   /** The member that answers on the client port. */
   readonly answers?: Identity
+  /** The membership that it reports. */
+  readonly members?: readonly Pick<EtcdMember, 'id' | 'peerUrls'>[]
   /** The member that the data directory belongs to. */
   readonly data?: Identity
 }
@@ -20,14 +25,23 @@ export interface Occupant {
 export async function occupantOf(context: ActionContext, name: string, host: string): Promise<Occupant> {
   const layout = layoutOn(clusterNamed(context.inventory, name), host)
   const remote = context.host(host)
-  const [state, { inPlace }, status] = await Promise.all([
+  const endpoint = context.cluster(name).endpoint(host)
+  const options = { signal: context.signal }
+  const [state, { inPlace }, answer, membership] = await Promise.all([
     serviceState(remote, layout),
     dataDirectories(remote, layout),
-    ifAnswered(context.cluster(name).endpoint(host).status({ signal: context.signal })),
+    endpoint.status(options).catch((error: unknown) => {
+      if (error instanceof EtcdError) return error
+      throw error
+    }),
+    ifAnswered(endpoint.members(false, options)),
   ])
+  const silent = answer instanceof EtcdError && !isRejection(answer)
+  const status = answer instanceof EtcdError ? undefined : answer
   return {
-    stopped: state === 'stopped' && status === undefined && (inPlace === undefined || inPlace.open === 'no'),
+    stopped: state === 'stopped' && silent && (inPlace === undefined || inPlace.open === 'no'),
     ...(status && { answers: { memberId: status.memberId, clusterId: status.clusterId } }),
+    ...(membership && { members: membership.members }),
     ...(inPlace?.identity && { data: inPlace.identity }),
   }
 }
@@ -53,6 +67,32 @@ export function whyForeign(
     `${whose} a member of cluster ${found.clusterId}, and no member of ${name} reports its cluster ID.`
   )
 }
+
+/**
+ * Returns true if the etcd on a host has strayed from this cluster: the serving quorum expects a member there, and
+ * the other cluster has no member on another cluster's host. Otherwise the inventory may name the wrong host. Pure.
+ */
+export function isOwnStray(
+  cluster: Cluster,
+  { members: views, quorumLives }: Pick<Inspection, 'members' | 'quorumLives'>,
+  host: string,
+  { answers, members }: Occupant,
+): boolean {
+  const expected = views.some(
+    ({ stray, peerHost, host: asked }) => stray && asked === host && peerHost === host,
+  )
+  if (quorumLives !== 'yes' || !expected || members === undefined) return false
+  return members.every(
+    ({ id, peerUrls }) => id === answers?.memberId || hostOfPeer(cluster, { peerUrls }) !== undefined,
+  )
+}
+
+/** Returns true if the cluster went on without a host. What runs there is a former cluster, with no quorum to protect. */
+export const isLeftOut = (
+  { leftOut = [] }: Cluster,
+  { members }: Pick<Inspection, 'members'>,
+  host: string,
+): boolean => leftOut.includes(host) && !members.some((view) => (view.peerHost || view.host) === host)
 
 /**
  * Returns the cluster's IDs from before a restore, for a host that the restore left out. Only such a host may have old

@@ -8,13 +8,20 @@ export interface Seat {
   readonly votes: boolean
   /** False for a member that is down, lags behind or never started. */
   readonly alive: boolean
+  /** It is not healthy, but not known to be out of service either. No change counts on it, and none takes it for dead. */
+  readonly mayServe?: boolean
 }
 
 /** Returns the seats of all members in the membership. */
 export function quorumSeats(members: readonly MemberView[]): readonly Seat[] {
   return members
     .filter(({ id }) => id !== '')
-    .map(({ id, isLearner, healthy }) => ({ id, votes: !isLearner, alive: healthy }))
+    .map(({ id, isLearner, healthy, serves }) => ({
+      id,
+      votes: !isLearner,
+      alive: healthy,
+      ...(!healthy && serves !== 'no' && { mayServe: true }),
+    }))
 }
 
 /**
@@ -39,24 +46,29 @@ export function standingOf(seats: readonly Seat[]): Standing {
 }
 
 /**
- * Returns the reason why a member must not be removed now, or `undefined` if it may. If it is a healthy voter, `margin`
- * of the remaining voters must be able to fail. etcd itself would allow a cluster of two to lose one member.
+ * Returns the reason why a member must not be removed now, or `undefined` if it may. If it is a voter that may serve,
+ * `margin` of the remaining voters must be able to fail. etcd itself would allow a cluster of two to lose one member.
  */
 export function whyNotRemove(seats: readonly Seat[], id: string, margin: number): string | undefined {
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat) return undefined
   const before = standingOf(seats)
-  if (before.margin < 0) return quorumLost(before)
+  if (before.margin < 0) return whyNoQuorum(seats)
   if (!seat.votes) return undefined
   const left = standingOf(seats.filter((other) => other !== seat))
   if (left.voters === 0) return 'it is the only voter, and no member would be left.'
   if (left.margin < 0) return `the others would have no quorum: ${standingText(left)}.`
-  if (!seat.alive || left.margin >= margin) return undefined
+  if (!(seat.alive || seat.mayServe) || left.margin >= margin) return undefined
   return `${standingText(left)} would be left, which ${tolerance(left)}. Add a member first, or accept a margin of ${left.margin}.`
 }
 
-const quorumLost = (standing: Standing): string =>
-  `the quorum is lost (${standingText(standing)}), and etcd cannot change its membership.`
+function whyNoQuorum(seats: readonly Seat[]): string {
+  const standing = standingOf(seats)
+  const doubtful = seats.filter(({ votes, mayServe }) => votes && mayServe).length
+  return standing.margin + doubtful < 0
+    ? `the quorum is lost (${standingText(standing)}), and etcd cannot change its membership.`
+    : `too few voters are known to be healthy (${standingText(standing)}).`
+}
 
 /**
  * Returns the reason why a member must not be added now, or `undefined` if it may. `version` is that of the leader,
@@ -69,7 +81,7 @@ const quorumLost = (standing: Standing): string =>
  */
 export function whyNotAdd(seats: readonly Seat[], learner: boolean, version = ''): string | undefined {
   const before = standingOf(seats)
-  if (before.margin < 0) return quorumLost(before)
+  if (before.margin < 0) return whyNoQuorum(seats)
   const down = whyNotBesideDown(before, version)
   if (down !== undefined) return down
   if (learner && seats.some(({ votes }) => !votes))
@@ -97,7 +109,7 @@ export function whyNotPromote(seats: readonly Seat[], id: string): string | unde
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat || seat.votes) return undefined
   const before = standingOf(seats)
-  if (before.margin < 0) return quorumLost(before)
+  if (before.margin < 0) return whyNoQuorum(seats)
   if (!seat.alive) return 'it is down, and as a voter it would count against the quorum.'
   const dead = { ...seat, votes: true, alive: false }
   const without = standingOf(seats.map((other) => (other === seat ? dead : other)))

@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals'
 import type { MemberStatus } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { SeatFacts } from '../client/sweep.ts'
-import { whyQuorumLives, whyTurnedAway } from './quorum-lost.ts'
+import type { Finding } from '../look/silent-member.ts'
+import { judgeQuorum, whyQuorumLives, whyTurnedAway } from './quorum-lost.ts'
 
 const silent = (member: string): SeatFacts => ({
   member,
@@ -69,4 +70,38 @@ test.each<[string, string, number | undefined, boolean]>([
     failure.code,
     runs,
   ])
+})
+
+/** The members that a row does not list answer, and have no leader. */
+test.each<
+  [silent: readonly Finding['state'][], voters: number, lost: string, recoverable: boolean, unread: boolean]
+>([
+  [[], 3, 'yes', true, false],
+  [['down', 'down'], 3, 'yes', true, false],
+  [['stalled', 'stalled'], 3, 'yes', true, true],
+  [['down', 'down', 'unseen'], 3, 'yes', true, false],
+  [['down', 'unread'], 3, 'yes', true, false],
+  [['unseen', 'unseen'], 3, 'unknown', true, false],
+  [['unread', 'unseen', 'unseen'], 3, 'unknown', true, false],
+  [['unread', 'unread'], 3, 'unknown', false, true],
+  [['unread', 'unread'], 5, 'yes', true, false],
+  [['unread'], 1, 'unknown', false, true],
+  [['alive', 'down', 'down'], 3, 'unknown', false, false],
+  [['alive', 'alive', 'alive'], 3, 'unknown', false, true],
+])(
+  'silent members that are %j, of %i: lost is %s',
+  (states, voters, lost, recoverable, majorityRunsUnread) => {
+    const findings = states.map((state, at) => ({ state, host: `h${at + 1}`, why: `${state}.` }))
+    expect(judgeQuorum(voters, findings)).toMatchObject({ lost, recoverable, majorityRunsUnread })
+  },
+)
+
+test('a voter on an unlisted host counts as unknown', () => {
+  const h2 = { host: 'h2', why: 'h2 is silent.' }
+  expect(judgeQuorum(3, [{ ...h2, state: 'down' }], ['m3']).lost).toBe('yes')
+  expect(judgeQuorum(3, [{ ...h2, state: 'unseen' }], ['m3'])).toMatchObject({
+    lost: 'unknown',
+    recoverable: false,
+    why: 'm3 is a voter on a host that the inventory lacks. Add it there.',
+  })
 })

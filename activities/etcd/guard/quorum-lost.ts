@@ -1,44 +1,107 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { bracketed } from '../../../dsl/text/address.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
-import type { SeatFacts } from '../client/sweep.ts'
-import { sweep } from '../client/sweep.ts'
-import type { EtcdErrorCode } from '../client/errors.ts'
+import type { Refusal } from '../../action/kind.ts'
+import type { Answer } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { portsSeenFrom } from '../../host/look/ports.ts'
-import { ifAsked, reachedBy } from '../look/reached-by.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { isMadeBy } from '../../host/look/made-by-run.ts'
+import { hostOfPeer } from '../client/membership.ts'
+import { type SeatFacts, sweep } from '../client/sweep.ts'
+import { isRejection, quorumOf } from '../look/serving.ts'
+import { examineSilent, type Finding } from '../look/silent-member.ts'
+
+/** Whether a cluster has lost its quorum. */
+export interface QuorumVerdict {
+  readonly lost: Answer['is']
+  /** Sentences. If the cluster is not `recoverable`, they end with the way out. */
+  readonly why: string
+  /**
+   * The quorum is lost, or could only live with hosts that nobody hears from. No step can touch those, and no new cluster
+   * is made until a person has acknowledged them by name.
+   */
+  readonly recoverable: boolean
+  /** The hosts of members whose state nobody could find out. */
+  readonly unseen: readonly string[]
+  /** etcd runs on a majority of the hosts without telling its state, so their data may be the newest. */
+  readonly majorityRunsUnread: boolean
+}
 
 /**
- * Checks that the quorum is lost, before a destructive action in a run for such a cluster. Asks every member. Throws
- * `RefusedError` if a member has a leader or reads through the quorum. Without this check a run could destroy a healthy
- * majority.
+ * Checks that the quorum is lost, before a destructive action in a run for such a cluster. Throws `RefusedError` if it
+ * lives, or may live on hosts that the run can touch. Without this check a run could destroy a healthy majority.
  */
-export async function guardQuorumLost(context: ActionContext, name: string): Promise<void> {
+export async function guardQuorumLost(context: ActionContext, name: string): Promise<readonly Refusal[]> {
   const cluster = clusterNamed(context.inventory, name)
-  const seats = await sweep(cluster, context.cluster(name), {}, { signal: context.signal })
-  const own = await Promise.all(seats.map((seat) => isOwn(context, cluster, seat)))
-  const others = seats.filter((_, at) => !own[at])
-  const refusal = await whyNotLost(context, cluster, others)
-  if (refusal === undefined) return
+  const { lost, why, recoverable } = await twiceIfUnknown(context, async () => {
+    const seats = await sweepVoters(context, cluster)
+    const own = await Promise.all(seats.map((seat) => isOwn(context, cluster, seat)))
+    const others = seats.filter((_, at) => !own[at])
+    return examineSeats(context, cluster, others)
+  })
+  if (recoverable) return []
   throw new RefusedError(
-    `${name} has not lost its quorum: ${refusal} Nothing was done. Use a runbook for a working cluster, such as etcd-replace-member.`,
+    lost === 'no'
+      ? `${name} has not lost its quorum: ${why} Nothing was done. Use a runbook for a working cluster, such as etcd-replace-member.`
+      : `It is unknown whether ${name} has lost its quorum: ${why} Nothing was done.`,
     { guard: 'living' },
   )
 }
 
-/**
- * Returns why the quorum may still live, as a sentence, or `undefined` if it is lost. Asks every member, and about the
- * members that do not answer it asks every other host.
- */
+/** Asks every member, and about a silent one its own host or all others. `seats` saves the first round of questions. */
+export function examineQuorum(
+  context: ActionContext,
+  cluster: Cluster,
+  seats?: readonly SeatFacts[],
+): Promise<QuorumVerdict> {
+  return twiceIfUnknown(context, async (first) =>
+    examineSeats(context, cluster, await sweepVoters(context, cluster, first ? seats : undefined)),
+  )
+}
+
+/** Returns why the quorum may still live, as sentences, or `undefined` if the cluster may be recovered. */
 export async function whyNotLost(
   context: ActionContext,
   cluster: Cluster,
   seats: readonly SeatFacts[],
 ): Promise<string | undefined> {
-  return whyQuorumLives(seats) ?? (await whySilentOnlyHere(context, cluster, seats))
+  const { recoverable, why } = await examineQuorum(context, cluster, seats)
+  return recoverable ? undefined : why
+}
+
+/** A member that starts or ends between two looks seems to answer its host and not Quorate. */
+async function twiceIfUnknown(
+  { signal }: ActionContext,
+  examine: (first: boolean) => Promise<QuorumVerdict>,
+): Promise<QuorumVerdict> {
+  const verdict = await examine(true)
+  if (verdict.recoverable || verdict.lost === 'no') return verdict
+  await sleep(1000, undefined, { signal })
+  return examine(false)
+}
+
+/** Asks the members of the inventory, and the voters that a membership has on other hosts of the cluster. */
+async function sweepVoters(
+  context: ActionContext,
+  cluster: Cluster,
+  asked?: readonly SeatFacts[],
+): Promise<readonly SeatFacts[]> {
+  const ask = (members: Cluster['members']) =>
+    sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal })
+  const seats = asked ?? (await ask(cluster.members))
+  const more = votersOf(seats).flatMap((voter) => {
+    const host = hostOfPeer(cluster, voter)
+    return host === undefined || seats.some((seat) => seat.host === host) ? [] : [[voter.name, host] as const]
+  })
+  return [...seats, ...(await ask(Object.fromEntries(more)))]
+}
+
+/** Returns the voters in the membership of the member with the longest log, or none if no member returned one. */
+function votersOf(seats: readonly SeatFacts[]) {
+  const [newest] = seats
+    .filter(({ membership }) => membership !== undefined)
+    .toSorted((one, other) => (other.status?.raftIndex ?? 0) - (one.status?.raftIndex ?? 0))
+  return newest?.membership?.members.filter(({ isLearner }) => !isLearner) ?? []
 }
 
 /** Returns true for a member that this run restored. The run may stop it again to roll back. */
@@ -51,56 +114,71 @@ async function isOwn(
   return isMadeBy(context.host(host), layoutOn(cluster, host).dataDir, context.run)
 }
 
-/**
- * Looks for a member that does not answer this machine but may serve other hosts, for example because of a certificate
- * or a firewall. Returns the first one as a sentence.
- */
-async function whySilentOnlyHere(
+async function examineSeats(
   context: ActionContext,
   cluster: Cluster,
   seats: readonly SeatFacts[],
-): Promise<string | undefined> {
+): Promise<QuorumVerdict> {
+  const lives = whyQuorumLives(seats)
+  if (lives !== undefined)
+    return { lost: 'no', why: lives, recoverable: false, unseen: [], majorityRunsUnread: false }
   const silent = seats.filter(({ status }) => status === undefined)
-  const reasons = await Promise.all(
-    silent.map(async (seat) => whyTurnedAway(seat) ?? (await whyCutOff(context, cluster, seat))),
+  const findings = await Promise.all(
+    silent.map(async (seat): Promise<HostFinding> => {
+      const why = whyTurnedAway(seat)
+      const finding = why === undefined ? await examineSilent(context, cluster, seat) : undefined
+      return { host: seat.host, state: 'alive', why: why ?? '', ...finding }
+    }),
   )
-  return reasons.find((why) => why !== undefined)
+  const voters = votersOf(seats)
+  const unlisted = voters
+    .filter((voter) => voter.name !== '' && !Object.hasOwn(cluster.members, voter.name))
+    .filter((voter) => hostOfPeer(cluster, voter) === undefined)
+    .map(({ name }) => name)
+  return judgeQuorum(voters.length || Object.keys(cluster.members).length, findings, unlisted)
+}
+
+export interface HostFinding extends Finding {
+  readonly host: string
+}
+
+export const quorumLost = 'No member has a leader or serves a read through the quorum.'
+
+/**
+ * Judges a cluster in which no member that answers has a leader. `findings` are about the silent members. `unlisted` are
+ * the voters on hosts that the inventory lacks, which nobody has asked. Pure.
+ */
+export function judgeQuorum(
+  voters: number,
+  findings: readonly HostFinding[],
+  unlisted: readonly string[] = [],
+): QuorumVerdict {
+  const quorum = quorumOf(voters)
+  const that = (...states: readonly Finding['state'][]) =>
+    findings.filter(({ state }) => states.includes(state))
+  const open = that('alive', 'unread', 'unseen')
+  const facts = {
+    unseen: open.map(({ host }) => host),
+    majorityRunsUnread: that('alive', 'unread', 'stalled').length >= quorum,
+  }
+  const whys = (some: readonly Finding[]): string =>
+    [
+      ...some.map(({ why }) => why),
+      ...unlisted.map((name) => `${name} is a voter on a host that the inventory lacks. Add it there.`),
+    ].join(' ')
+  // A member on a host that answers has no quorum with the unseen ones, because that host gets no reply from them.
+  const lost = open.length + unlisted.length < quorum
+  if (that('alive').length > 0 || that('unread').length >= quorum || (unlisted.length > 0 && !lost))
+    return { ...facts, lost: 'unknown', why: whys(that('alive', 'unread')), recoverable: false }
+  if (lost) return { ...facts, lost: 'yes', why: quorumLost, recoverable: true }
+  const why = `No member that could be asked has a leader. The state of the others is unknown: ${whys(open)}`
+  return { ...facts, lost: 'unknown', why, recoverable: true }
 }
 
 /** Returns the reason why a running member rejects this machine, or `undefined` if it does not answer at all. Pure. */
 export function whyTurnedAway({ member, host, failure }: SeatFacts): string | undefined {
-  if (failure === undefined || !rejections.has(failure.code)) return undefined
+  if (failure === undefined || !isRejection(failure)) return undefined
   return `${member} on ${host} runs but rejects requests from this machine, so it may still have a quorum: ${failure.message} Fix that first${failure.code === 'certificateExpired' ? ' (etcd-renew-certificates)' : ''}.`
-}
-
-const rejections: ReadonlySet<EtcdErrorCode> = new Set([
-  ...(['certificateExpired', 'unknownAuthority', 'nameNotInCertificate', 'certificateWanted'] as const),
-  ...(['certificateRefused', 'certificateUnusable', 'tlsBroken'] as const),
-  ...(['permissionDenied', 'notAuthenticated', 'wrongPassword'] as const),
-])
-
-/**
- * Finds out whether a silent member is only cut off from this machine. Its own host is asked first; if the host does
- * not answer either, the other hosts say whether the member still accepts connections.
- */
-async function whyCutOff(
-  context: ActionContext,
-  cluster: Cluster,
-  { member, host, failure }: SeatFacts,
-): Promise<string | undefined> {
-  const { address, clientPort } = layoutOn(cluster, host)
-  const asked = ifAsked(context, host, () =>
-    portsSeenFrom(context.host(host), [{ address, port: clientPort }]),
-  )
-  // The others are asked before a silent host times out, so that the timeouts do not add up.
-  const answered = await Promise.race([asked, sleep(500, undefined, { ref: false })])
-  const [own, others] = await Promise.all([asked, answered ? [] : reachedBy(context, cluster, host)])
-  if (own === undefined)
-    return others.length === 0
-      ? undefined
-      : `${member} on ${host} accepts connections from ${others.join(', ')}, but neither it nor its host answers this machine. It may still serve the others. Make ${host} reachable, or shut it down; acknowledgeUnreachable is not enough here.`
-  if (own[0] !== 'open' || failure?.code === 'noAnswerInTime') return undefined
-  return `${member} on ${host} accepts connections on its client port ${bracketed(address)}:${clientPort} there, but not from this machine. It may still serve the others. Make it reachable, or stop it by hand.`
 }
 
 /** Returns the members that have a leader or read through the quorum, as a sentence, or `undefined`. Pure. */

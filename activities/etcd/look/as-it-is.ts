@@ -66,7 +66,7 @@ export async function inspectWithData(
   const seen = await look()
   const startMs = performance.now()
   const voters = seen.members
-    .filter(({ id, reachable, isLearner }) => id !== '' && reachable && !isLearner)
+    .filter(({ id, reachable, isLearner, stray }) => id !== '' && reachable && !isLearner && !stray)
     .map(({ name: member, host, id }) => ({ member, host, id }))
   const held = await recentHashes(context, name, voters)
   return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }

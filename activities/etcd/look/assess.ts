@@ -1,9 +1,14 @@
 import { clientUrl, type Cluster, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import type { Alarm, AlarmKind, EtcdMember, Membership } from '../client/answers.ts'
+import { type Answer, unknown } from '../../common/answer.ts'
+import type { AlarmKind, EtcdMember, Membership } from '../client/answers.ts'
+import { type Common, commonView, listText } from './common-view.ts'
 import { type Inspection, type MemberView, unknownLag } from './inspection.ts'
-import { hostOfPeer, nameOrId } from '../client/membership.ts'
+import { hostOfPeer, isClientUrlOf, nameOrId } from '../client/membership.ts'
 import { seatsOf, type SeatFacts, type Seating } from '../client/sweep.ts'
 import { minorSkew, newest, oldest } from '../client/versions.ts'
+import { isRejection, quorumLivesAmong, quorumOf, servesAt } from './serving.ts'
+
+export { quorumOf }
 
 interface Seen {
   readonly cluster: Cluster
@@ -17,13 +22,14 @@ interface Seen {
 
 /** Summarises the members' answers. `withData` adds the hashes of their keys. Pure. */
 export function assess(seen: Seen): Inspection {
-  const common = commonView(seen)
+  const common = commonView(seen.seats)
   const members = memberNames(seen, common).map((name) => viewOf(name, seen, common))
   const voters = common.membership
     ? common.membership.members.filter((member) => !member.isLearner).length
     : members.length
   return {
     ...summaryOf(members, voters),
+    ...(common.split && quorumFields(unknown(`${common.disagreements.join(' ')} ${whichIsRight}`))),
     clusterId: common.clusterId,
     healthy: members.every((member) => member.healthy) && common.disagreements.length === 0,
     agree: false,
@@ -41,15 +47,26 @@ export function assess(seen: Seen): Inspection {
   }
 }
 
+const whichIsRight = 'Find out which cluster has the right data, and stop etcd on the hosts of the other.'
+
+const quorumFields = (lives: Answer) => ({
+  quorumLives: lives.is,
+  quorumWhy: lives.is === 'yes' ? '' : lives.why,
+})
+
 /** Returns what follows from the members alone. */
 export function summaryOf(members: readonly MemberView[], voters: number) {
-  const reachable = members.filter((member) => member.reachable)
+  const reachable = members.filter((member) => member.reachable && !member.stray)
   const versions = reachable.map((member) => member.version)
   const quorum = quorumOf(voters)
+  const listed = members.filter(({ id }) => id !== '')
+  const voting = (listed.length > 0 ? listed : members).filter(({ isLearner }) => !isLearner)
   const largest = (of: (member: MemberView) => number): number => Math.max(0, ...reachable.map(of))
   return {
     voters,
     quorum,
+    ...quorumFields(quorumLivesAmong(voting)),
+    strays: members.filter(({ stray }) => stray).map(({ name }) => name),
     margin: members.filter((member) => member.healthy).length - quorum,
     leader: members.find((member) => member.isLeader)?.name ?? '',
     revision: largest((member) => member.revision),
@@ -72,96 +89,6 @@ function shared(texts: readonly string[]): string {
   return new Set(texts).size === 1 ? (texts[0] ?? '') : ''
 }
 
-export function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1
-}
-
-/** The members' common answers, and the answers in which they disagree. */
-interface Common {
-  readonly membership: Membership | undefined
-  readonly clusterId: string
-  readonly leaderId: string
-  readonly committed: number
-  readonly alarms: readonly (Alarm & { readonly text: string })[]
-  readonly disagreements: readonly string[]
-}
-
-function commonView({ seats }: Seen): Common {
-  const statuses = seats.flatMap((seat) => (seat.status ? [{ ...seat.status, member: seat.member }] : []))
-  const membership = (seats.find((seat) => seat.linearizable) ?? seats.find((seat) => seat.membership))
-    ?.membership
-  const clusterIds = grouped(statuses.map((status) => [status.member, status.clusterId]))
-  const leaders = grouped(statuses.map((status) => [status.member, status.leader]))
-  const lists = grouped(
-    seats.flatMap((seat) => (seat.membership ? [[seat.member, listText(seat.membership.members)]] : [])),
-  )
-  const disagreements = [
-    clusterIds.size > 1 && `Members belong to different clusters: ${asText(clusterIds, 'cluster ')}.`,
-    leaders.size > 1 &&
-      `Members name different leaders: ${asText(leaders, '', (id) => nameOf(membership, id))}.`,
-    lists.size > 1 && `Members see different memberships: ${asText(lists, '')}.`,
-  ].filter((text) => typeof text === 'string')
-  return {
-    membership,
-    clusterId: only(clusterIds) ?? '',
-    leaderId: only(leaders) ?? '0',
-    committed: Math.max(0, ...statuses.map((status) => status.raftIndex)),
-    alarms: alarmsOf(seats, membership),
-    disagreements,
-  }
-}
-
-/** Groups pairs of member and answer. Returns the members by answer. */
-function grouped(answers: readonly (readonly string[])[]): ReadonlyMap<string, readonly string[]> {
-  const byAnswer = new Map<string, string[]>()
-  for (const [member = '', answer = ''] of answers)
-    byAnswer.set(answer, [...(byAnswer.get(answer) ?? []), member])
-  return byAnswer
-}
-
-function only(byAnswer: ReadonlyMap<string, unknown>): string | undefined {
-  const [first] = byAnswer.keys()
-  return byAnswer.size === 1 ? first : undefined
-}
-
-/** Formats the answers: "etcd-1, etcd-2 say cluster 4a; etcd-3 says cluster 5b". */
-function asText(
-  byAnswer: ReadonlyMap<string, readonly string[]>,
-  prefix: string,
-  text: (answer: string) => string = (answer) => answer,
-): string {
-  return [...byAnswer]
-    .map(
-      ([answer, members]) =>
-        `${members.join(', ')} ${members.length > 1 ? 'say' : 'says'} ${prefix}${text(answer)}`,
-    )
-    .join('; ')
-}
-
-function nameOf(membership: Membership | undefined, id: string): string {
-  if (id === '0') return 'none'
-  return membership?.members.find((member) => member.id === id)?.name || `the member with ID ${id}`
-}
-
-function listText(members: readonly EtcdMember[]): string {
-  return members
-    .map(
-      (member) =>
-        `${member.name || '(not started)'}=${member.peerUrls.join('+')}${member.isLearner ? ' (learner)' : ''}`,
-    )
-    .toSorted()
-    .join(' ')
-}
-
-function alarmsOf(seats: readonly SeatFacts[], membership: Membership | undefined) {
-  const all = seats.flatMap(({ status }) => status?.alarms ?? [])
-  const distinct = new Map(all.map((alarm) => [`${alarm.kind} ${alarm.memberId}`, alarm]))
-  return [...distinct.values()].map((alarm) => ({
-    ...alarm,
-    text: `${alarm.kind} on ${nameOf(membership, alarm.memberId)}`,
-  }))
-}
-
 function memberNames({ cluster }: Seen, { membership }: Common): readonly string[] {
   const known = Object.keys(cluster.members)
   const entries = membership?.members ?? []
@@ -173,6 +100,7 @@ function viewOf(name: string, seen: Seen, common: Common): MemberView {
   const seat = seen.seats.find((candidate) => candidate.member === name)
   const entry = entryOf(name, common.membership)
   const status = seat?.status
+  const stray = common.strays.includes(name)
   const judged = { name, seat, entry, common, maxLag: seen.maxLag, tolerate: seen.tolerate ?? [] }
   // Messages insert `why` into lists and sentences, so it has no full stop.
   const why = whyNotHealthy(judged).replace(/\.$/, '')
@@ -182,6 +110,8 @@ function viewOf(name: string, seen: Seen, common: Common): MemberView {
     host: seat?.host ?? '',
     peerHost: (entry && hostOfPeer(seen.cluster, entry)) ?? '',
     reachable: status !== undefined,
+    serves: servesOf(judged),
+    stray,
     healthy: why === '',
     why,
     isLeader: entry !== undefined && entry.id === common.leaderId,
@@ -194,7 +124,7 @@ function viewOf(name: string, seen: Seen, common: Common): MemberView {
     clientUrls: [...(entry?.clientUrls ?? [])],
     raftIndex: status?.raftIndex ?? 0,
     appliedIndex: status?.appliedIndex ?? 0,
-    lag: status ? common.committed - Math.min(status.appliedIndex, common.committed) : unknownLag,
+    lag: status && !stray ? common.committed - Math.min(status.appliedIndex, common.committed) : unknownLag,
     raftTerm: status?.raftTerm ?? 0,
     revision: status?.revision ?? 0,
     dbSizeBytes: status?.dbSizeBytes ?? 0,
@@ -217,10 +147,33 @@ interface Judged {
   readonly tolerate: readonly AlarmKind[]
 }
 
+function servesOf({ name, seat, entry, common }: Judged): Answer['is'] {
+  if (!seat) return entry?.isLearner ? 'no' : 'unknown'
+  if (common.strays.includes(name)) return 'no'
+  if (common.split || !common.membership) return servesAt(seat)
+  if (!entry) return 'no'
+  // If another member answers there, nobody has asked this one.
+  return seat.status && seat.status.memberId !== entry.id ? 'unknown' : servesAt(seat)
+}
+
+function whyNoAnswer({ member, failure }: SeatFacts): string {
+  const what = isRejection(failure) ? 'rejects the request' : 'does not answer'
+  return `${member} ${what}: ${failure?.message ?? 'no status'}`
+}
+
+function whyStray({ member, host, status, membership }: SeatFacts, { clusterId }: Common): string {
+  const size = membership?.members.length
+  const other = size === 1 ? 'a cluster of its own' : 'a member of another cluster'
+  const ids = status?.clusterId === clusterId ? 'with the same ID' : `${status?.clusterId}, not ${clusterId}`
+  return `${member} has strayed: etcd on ${host} runs as ${other} (${ids}), and its clients see other data. Replace it (etcd-replace-member)`
+}
+
 function whyNotHealthy({ name, seat, entry, common, maxLag, tolerate }: Judged): string {
   if (!seat) return `${name} is a member of the cluster, but not in the inventory`
   const { status } = seat
-  if (!status) return `${name} does not answer: ${seat.failure?.message ?? 'no status'}`
+  if (!status) return whyNoAnswer(seat)
+  if (common.strays.includes(name)) return whyStray(seat, common)
+  if (!common.membership) return status.leader === '0' ? `${name} sees no leader` : whyNoAnswer(seat)
   if (!entry) return `${name} runs on ${seat.host}, but is not a member of the cluster`
   if (status.memberId !== entry.id) {
     const other = common.membership?.members.find(({ id }) => id === status.memberId)?.name ?? ''
@@ -264,14 +217,17 @@ function memberProblems(view: MemberView, { cluster }: Seen): string[] {
   const layout = cluster.etcd[host]
   const unhealthy = view.healthy ? [] : [`${view.why}.`]
   if (!layout || view.id === '') return unhealthy
-  const [peer, client] = [peerUrl(layout), clientUrl(layout)]
   const differs = (kind: string, urls: readonly string[], where: string, expected: string) =>
     `${name} has the ${kind} URL ${urls.join(', ') || '(none)'}${where}, but the inventory expects ${expected} on ${host}.`
-  const where = peerHost && peerHost !== host ? ` of ${peerHost}` : ''
+  const elsewhere = peerUrls
+    .map((url) => hostOfPeer(cluster, { peerUrls: [url] }))
+    .find((other) => other !== undefined && other !== host)
+  const where = elsewhere === undefined ? '' : ` of ${elsewhere}`
+  // A member publishes its client URLs at its start, so a stopped one may have old ones.
+  const published = !view.reachable || clientUrls.some((url) => isClientUrlOf(cluster, host, url))
   return [
     ...unhealthy,
-    ...(peerUrls.length === 1 && peerUrls[0] === peer ? [] : [differs('peer', peerUrls, where, peer)]),
-    // A member publishes its client URLs at its start, so a stopped one may have old ones.
-    ...(view.reachable && !clientUrls.includes(client) ? [differs('client', clientUrls, '', client)] : []),
+    ...(peerHost === host && where === '' ? [] : [differs('peer', peerUrls, where, peerUrl(layout))]),
+    ...(published ? [] : [differs('client', clientUrls, '', clientUrl(layout))]),
   ]
 }

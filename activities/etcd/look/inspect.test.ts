@@ -96,7 +96,7 @@ test('a frozen member is unhealthy within the deadline', async () => {
   const seen = await look({ timeoutMs: 500 })
   etcd.signal('b', 'SIGCONT')
   expect(Date.now() - started).toBeLessThan(4000)
-  expect(seen.byName['b']).toMatchObject({ reachable: false })
+  expect(seen.byName['b']).toMatchObject({ reachable: false, serves: 'unknown' })
   expect(seen.healthy).toBe(false)
 })
 
@@ -129,7 +129,7 @@ test('during a move a member may be expected elsewhere', async () => {
   await expect(look({ at: { a: 'nowhere' } })).rejects.toThrow('Cluster test has no host nowhere')
 })
 
-test('a member of another cluster is detected by its cluster ID', async () => {
+test('a member of another cluster is a stray, and the quorum of the others is seen', async () => {
   const other = await startEtcd({ size: 1, token: 'other' })
   try {
     const foreign = other.inventory.etcd['a']
@@ -140,7 +140,12 @@ test('a member of another cluster is detected by its cluster ID', async () => {
       etcd: { ...etcd.inventory.etcd, c: { ...layout, clientPort: foreign.clientPort } },
     }
     const seen = await look({}, mixed)
-    expect(seen).toMatchObject({ healthy: false, clusterId: '' })
+    expect(seen).toMatchObject({ healthy: false, quorumLives: 'yes', strays: ['c'], margin: 0, agree: true })
+    expect(seen.clusterId).toBe((await look()).clusterId)
+    expect(seen.byName['c']).toMatchObject({
+      serves: 'no',
+      why: expect.stringMatching(/a cluster of its own/),
+    })
     expect(seen.problems).toContainEqual(
       expect.stringMatching(
         /^Members belong to different clusters: a, b say cluster \w+; c says cluster \w+\.$/,

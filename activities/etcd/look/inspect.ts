@@ -5,12 +5,13 @@ import type { AlarmKind } from '../client/answers.ts'
 import { assess } from './assess.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
+import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { withData } from './judge-data.ts'
 import { freshHashes, type Voter } from './recent-hashes.ts'
 import { supposedInspection } from './supposed-inspection.ts'
-import { sweep, sweepStatus, type Seating, widestLag } from '../client/sweep.ts'
+import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 
 export const inspect = defineAction({
@@ -76,7 +77,7 @@ export async function inspectCluster(
   // use open connections and answer almost together.
   const look = async () => {
     let seats = await sweep(cluster, etcd, at, options)
-    for (let again = 0; again < 2 && widestLag(seats) > maxLag; again++)
+    for (let again = 0; again < 2 && widestLag(withoutStrays(seats)) > maxLag; again++)
       seats = await sweepStatus(seats, etcd, options)
     return seats
   }
@@ -84,12 +85,17 @@ export async function inspectCluster(
   const seats = await look()
   if (!hash) return assess({ ...judged, seats })
   const startMs = performance.now()
-  const voters = seats.flatMap(({ member, host, status }) =>
+  const voters = withoutStrays(seats).flatMap(({ member, host, status }) =>
     status && !status.isLearner ? [{ member, host, id: status.memberId }] : [],
   )
   const held = await (compare?.(voters) ?? compareHashes(etcd, voters, options))
   const long = performance.now() - startMs > freshMs
   return withData(assess({ ...judged, seats: long ? await look() : seats }), held)
+}
+
+function withoutStrays(seats: readonly SeatFacts[]): readonly SeatFacts[] {
+  const { strays } = findStrays(seats)
+  return seats.filter(({ member }) => !strays.includes(member))
 }
 
 /** If comparing the keys takes longer than this, the members are asked again, because one may have failed meanwhile. */

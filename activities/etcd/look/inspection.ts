@@ -4,6 +4,9 @@ const text = z.string()
 const whole = z.int()
 const yes = z.boolean()
 
+/** An answer in the output of an action. */
+export const yesNoUnknown = z.enum(['yes', 'no', 'unknown'])
+
 /** The state of one member. An unknown value is `""`, `0` or `false`. */
 export const memberView = z.strictObject({
   name: text.describe('Its name in the inventory and the membership'),
@@ -13,6 +16,10 @@ export const memberView = z.strictObject({
     'The host that its peer URL belongs to; "" if no host in the inventory has that URL',
   ),
   reachable: yes.describe('It answers requests'),
+  serves: yesNoUnknown.describe(
+    'It answers clients through the quorum of this cluster. "no" is proven: it says so, or its own host does. Silence and a rejected request are "unknown"',
+  ),
+  stray: yes.describe('The etcd on its host belongs to another cluster than the one that holds the quorum'),
   healthy: yes.describe(
     'It is a reachable voter of the cluster that sees the same leader as the others, reads through the quorum, does not lag, and has no error and no alarm. If the keys were compared, it has the same data as most members',
   ),
@@ -43,12 +50,19 @@ export const memberView = z.strictObject({
 /** The output of `etcd.inspect`. */
 export const inspection = z.strictObject({
   clusterId: text.describe(
-    'The cluster ID, in lower-case hex; "" if the reachable members report different ones',
+    'The cluster ID, in lower-case hex; "" if no member answers, or if several clusters do and the right one is unknown',
   ),
   voters: whole.describe('The number of voters'),
   quorum: whole.describe('The number of voters that make a quorum'),
+  quorumLives: yesNoUnknown.describe(
+    '"yes" if a member reads through the quorum, "no" if too many voters are proven not to serve',
+  ),
+  quorumWhy: text.describe('Why the quorum is lost or unknown, as sentences; "" if it lives'),
+  strays: z
+    .array(text)
+    .describe('Members on whose hosts another cluster answers. The other fields leave its answers out'),
   margin: whole.describe(
-    'How many more voters may fail: healthy voters minus the quorum. Negative if the quorum is lost',
+    'How many more voters may fail: healthy voters minus the quorum. Negative if too few are known to be healthy',
   ),
   leader: text.describe('The name of the leader; "" if the reachable members do not agree on one'),
   healthy: yes.describe(

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../action/action.ts'
-import { ActionError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { servingEndpoint } from '../client/membership.ts'
 
 export const keysCount = defineAction({
   name: 'etcd.keys.count',
@@ -21,17 +21,9 @@ export const keysCount = defineAction({
   example: { cluster: 'demo', prefix: '/registry/' },
   run: async ({ cluster: name, prefix, revision }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const failures: string[] = []
-    for (const host of Object.values(cluster.members)) {
-      try {
-        const endpoint = context.cluster(name).endpoint(host)
-        const counted = await endpoint.count(Buffer.from(prefix), revision, { signal: context.signal })
-        return { keys: counted.keys, revision: revision || counted.revision }
-      } catch (error) {
-        if (!(error instanceof ActionError)) throw error
-        failures.push(error.message)
-      }
-    }
-    throw new ActionError(`No member of ${name} could count its keys: ${failures.join(' ')}`)
+    const options = { signal: context.signal }
+    const endpoint = await servingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+    const counted = await endpoint.count(Buffer.from(prefix), revision, options)
+    return { keys: counted.keys, revision: revision || counted.revision }
   },
 })

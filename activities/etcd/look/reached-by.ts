@@ -1,31 +1,49 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
 import { hostsOf } from '../client/pool.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import { withinTime } from '../../common/within-time.ts'
-import { portsSeenFrom } from '../../host/look/ports.ts'
+import { isLoopback } from '../../../dsl/text/address.ts'
+import { probePorts } from '../../host/look/port-reply.ts'
+import type { Port } from '../../host/look/ports.ts'
 
 /**
- * Returns the hosts that can connect to the client or peer port of a host. Tries from every other host of the cluster,
- * the spares and the backup host included; skips hosts that do not answer.
+ * Returns the hosts that get a reply from the client or peer port of a host. Tries from every other host of the cluster,
+ * the spares and the backup host included; skips hosts that do not answer. A frozen host accepts connections too, so a
+ * connection counts only where no more can be found out.
  */
 export async function reachedBy(
   context: ActionContext,
   cluster: Cluster,
   host: string,
 ): Promise<readonly string[]> {
-  const { address, clientPort, peerPort } = layoutOn(cluster, host)
-  const ports = [clientPort, peerPort].map((port) => ({ address, port }))
+  const layout = layoutOn(cluster, host)
+  // On another host, a loopback address for clients would be that host's own member.
+  const ports = portsOf(layout).filter(({ address }) => address === layout.address || !isLoopback(address))
   const own = cluster.backup?.host === undefined ? [] : [cluster.backup.host]
   const others = [...new Set([...hostsOf(cluster), ...own])].filter((other) => other !== host)
   const seen = await Promise.all(
     others.map((other) =>
-      ifAsked(context, other, async () => (await portsSeenFrom(context.host(other), ports)).includes('open')),
+      ifAsked(context, other, async () => {
+        const { replies } = await probePorts(context.host(other), ports)
+        return replies.includes('answers') || replies.includes('accepts')
+      }),
     ),
   )
   return others.filter((_, index) => seen[index] === true)
 }
+
+/** Returns the client port and the peer port of a member. */
+export const portsOf = ({
+  address,
+  clientAddress = address,
+  clientPort,
+  peerPort,
+}: EtcdLayout): readonly Port[] => [
+  { address: clientAddress, port: clientPort },
+  { address, port: peerPort },
+]
 
 /** Returns the host's answer, or `undefined` if the host does not answer within 10 s. */
 export async function ifAsked<Answer>(

@@ -36,8 +36,11 @@ function withLeader(leader: string | undefined, parts: readonly MemberPart[]): r
 
 const nameOf = ({ name }: MemberPart, index: number): string => name ?? `etcd-${index + 1}`
 
-const isWell = ({ healthy = true, reachable = true, isLearner = false, why = '' }: MemberPart): boolean =>
-  healthy && reachable && !isLearner && why === ''
+const isWell = ({ healthy = true, why = '', ...part }: MemberPart): boolean =>
+  healthy && why === '' && servesOf(part) === 'yes'
+
+const servesOf = ({ serves, reachable = true, isLearner = false, stray = false }: MemberPart) =>
+  serves ?? (reachable && !isLearner && !stray ? 'yes' : 'no')
 
 function supposedMember(part: MemberPart, index: number): MemberView {
   const name = nameOf(part, index)
@@ -53,6 +56,8 @@ function supposedMember(part: MemberPart, index: number): MemberView {
       .slice(0, 16),
     peerHost: host,
     reachable,
+    serves: servesOf(part),
+    stray: false,
     why: healthy ? '' : whyNot(name, part),
     isLeader: false,
     isLearner: false,
@@ -86,7 +91,7 @@ function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'memb
   const voters = members.filter((member) => !member.isLearner)
   const summary = summaryOf(members, voters.length)
   const byMember = Object.fromEntries(
-    voters.filter(({ reachable }) => reachable).map(({ name, hash }) => [name, hash]),
+    voters.filter(({ reachable, stray }) => reachable && !stray).map(({ name, hash }) => [name, hash]),
   )
   const hashes = new Set(Object.values(byMember))
   const agree = hashes.size === 1

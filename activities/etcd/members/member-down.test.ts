@@ -12,6 +12,7 @@ const facts = (over: Partial<DownFacts> = {}): DownFacts => ({
   member: 'm2',
   host: 'h2',
   answers: false,
+  stray: false,
   reachedFrom: [],
   own: { kind: 'answers', facts: stopped },
   ...over,
@@ -45,6 +46,13 @@ test.each<[situation: string, facts: DownFacts, down: boolean, why: RegExp]>([
   expect(verdict.down).toBe(down)
   expect(verdict.why).toMatch(why)
 })
+
+test.each<[string, DownFacts, string]>([
+  ['its host says that nothing runs', facts(), 'yes'],
+  ['another cluster answers in its place', facts({ answers: true, stray: true }), 'yes'],
+  ['nobody hears from its host', facts({ own: silent }), 'unknown'],
+  ['only another host hears from it', facts({ own: silent, reachedFrom: ['h1'] }), 'no'],
+])('the verdict when %s', (_situation, seen, verdict) => expect(judgeDown(seen).verdict).toBe(verdict))
 
 test('a host that answers can be fenced, and one that does not may still run etcd', () => {
   expect(judgeDown(facts())).toMatchObject({ sshReachable: true, running: false })

@@ -2,9 +2,13 @@ import { z } from 'zod'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../action/action.ts'
 import { reachedBy, whyNoAnswer } from '../look/reached-by.ts'
+import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember, layoutOn } from '../../common/look-up.ts'
 import { type ServiceFacts, serviceFacts, whyNotStopped } from '../managers/proof.ts'
-import { ifAnswered } from '../client/errors.ts'
+import { EtcdError } from '../client/errors.ts'
+import { inspectCluster } from '../look/inspect.ts'
+import { yesNoUnknown } from '../look/inspection.ts'
+import { isRejection } from '../look/serving.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
@@ -20,7 +24,13 @@ export const memberDown = defineAction({
     host: z.string().describe('The host of the member'),
     down: z
       .boolean()
-      .describe('True if no host can connect to it, and no sign of etcd was found on its own host'),
+      .describe(
+        'True if no host gets a reply from it and no sign of etcd was found on its own host, or if it has strayed',
+      ),
+    verdict: yesNoUnknown.describe(
+      'Whether it is down. It is "unknown" if its host does not answer, even if `down` is true',
+    ),
+    stray: z.boolean().describe('True if the etcd on its host belongs to another cluster'),
     why: z.string().describe('The findings, as sentences'),
     answers: z.boolean().describe('True if the member answers the worker'),
     sshReachable: z.boolean().describe('True if its host answers over SSH, so that it can be fenced'),
@@ -31,9 +41,13 @@ export const memberDown = defineAction({
       ),
     reachedFrom: z
       .array(z.string())
-      .describe('Other hosts of the cluster, including spares, that can connect to its client or peer port'),
+      .describe(
+        'Other hosts of the cluster, including spares, that get a reply from its client or peer port',
+      ),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
+  // Tests of runbooks may leave these outputs out.
+  complete: (given) => ({ verdict: given['down'] === true ? 'yes' : 'no', stray: false, ...given }),
   timeoutMs: 120_000,
   run: async ({ cluster: name, member }, context) => {
     const cluster = clusterNamed(context.inventory, name)
@@ -43,7 +57,10 @@ export const memberDown = defineAction({
       lookOnHost(context, host, layoutOn(cluster, host)),
       reachedBy(context, cluster, host),
     ])
-    return { host, ...judgeDown({ member, host, answers, own, reachedFrom }) }
+    const asked = { hash: false, signal: context.signal }
+    const stray =
+      answers && (await inspectCluster(cluster, context.cluster(name), asked)).strays.includes(member)
+    return { host, ...judgeDown({ member, host, answers, stray, own, reachedFrom }) }
   },
 })
 
@@ -56,23 +73,29 @@ export interface DownFacts {
   readonly member: string
   readonly host: string
   readonly answers: boolean
+  readonly stray: boolean
   readonly own: OwnHost
   readonly reachedFrom: readonly string[]
 }
 
 /** Pure. */
-export function judgeDown({ member, host, answers, own, reachedFrom }: DownFacts) {
+export function judgeDown({ member, host, answers, stray, own, reachedFrom }: DownFacts) {
   const signs = own.kind === 'answers' ? whyNotStopped(own.facts) : ''
   const why = [
     answers ? `${member} answers the worker.` : `${member} does not answer the worker.`,
+    stray && 'It has strayed into another cluster.',
     reachedFrom.length > 0 &&
       `${reachedFrom.join(', ')} ${reachedFrom.length > 1 ? 'reach' : 'reaches'} its ports.`,
     own.kind === 'silent' && `${host} does not answer SSH: ${own.why.replace(/\.$/, '')}.`,
     signs !== '' && `On ${host}, ${signs}.`,
     own.kind === 'answers' && signs === '' && `etcd does not run on ${host}.${startable(own.facts)}`,
   ]
+  const down = stray || (!answers && reachedFrom.length === 0 && signs === '')
+  const verdict: Answer['is'] = !down ? 'no' : stray || own.kind === 'answers' ? 'yes' : 'unknown'
   return {
-    down: !answers && reachedFrom.length === 0 && signs === '',
+    down,
+    verdict,
+    stray,
     why: why.filter((sentence) => sentence !== false).join(' '),
     answers,
     sshReachable: own.kind === 'answers',
@@ -88,8 +111,15 @@ function startable({ dataDir }: ServiceFacts): string {
 /** Tries three times, because a single packet may get lost. */
 async function answersItself(context: ActionContext, cluster: string, host: string): Promise<boolean> {
   const endpoint = context.cluster(cluster).endpoint(host)
-  for (let attempt = 0; attempt < 3; attempt++)
-    if (await ifAnswered(endpoint.status({ signal: context.signal }))) return true
+  for (let attempt = 0; attempt < 3; attempt++) {
+    try {
+      await endpoint.status({ signal: context.signal })
+      return true
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error
+      if (isRejection(error)) return true
+    }
+  }
   return false
 }
 

@@ -11,6 +11,7 @@ function seen(kinds: string): Inspection {
   const alive = members.filter(({ healthy, isLearner }) => healthy && !isLearner).length
   return {
     clusterId: 'c',
+    ...{ quorumLives: alive >= quorumOf(voters) ? 'yes' : 'no', quorumWhy: '', strays: [] },
     voters,
     quorum: quorumOf(voters),
     margin: alive - quorumOf(voters),
@@ -52,6 +53,8 @@ function view(number: number, kind: string): MemberView {
       host,
       peerHost: host,
       reachable: healthy,
+      serves: healthy ? 'yes' : 'no',
+      stray: false,
       healthy,
       why: healthy ? '' : `${name} is ${kind}`,
     },

@@ -1,6 +1,7 @@
 import type { ActionContext } from '../../action/action.ts'
 import type { Membership } from '../client/answers.ts'
 import { quorumOf } from '../look/assess.ts'
+import { inspectCluster } from '../look/inspect.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -11,13 +12,18 @@ export interface Leaving {
   readonly membership: Membership
 }
 
-/** Returns the member that serves on a host if it is a voter. The quorum does not depend on other members. */
+/**
+ * Returns the member that serves on a host if it is a voter. The quorum depends neither on other members nor on what is
+ * left of a former cluster.
+ */
 export async function leavingFrom(
   context: ActionContext,
   cluster: string,
   host: string,
   memberId: string,
 ): Promise<Leaving | undefined> {
+  const { leftOut = [], members } = clusterNamed(context.inventory, cluster)
+  if (leftOut.includes(host) && !Object.values(members).includes(host)) return undefined
   const endpoint = context.cluster(cluster).endpoint(host)
   const membership = await ifAnswered(endpoint.members(false, { signal: context.signal }))
   const votes = membership?.members.some((member) => member.id === memberId && !member.isLearner)
@@ -34,7 +40,14 @@ export async function whyNoQuorumLeft(
   cluster: string,
   leaving: Leaving,
 ): Promise<string | undefined> {
-  return (await shortfall(context, cluster, leaving)) && shortfall(context, cluster, leaving)
+  if ((await shortfall(context, cluster, leaving)) === undefined) return undefined
+  const source = clusterNamed(context.inventory, cluster)
+  const [why, seen] = await Promise.all([
+    shortfall(context, cluster, leaving),
+    inspectCluster(source, context.cluster(cluster), { hash: false, signal: context.signal }),
+  ])
+  // A member that had strayed counted the voters of its own cluster.
+  return seen.quorumLives === 'yes' ? undefined : why
 }
 
 async function shortfall(

@@ -8,6 +8,7 @@ inputs:
   host: { description: The host of the node }
 outputs:
   healthy: { type: boolean, description: The node serves clients }
+  down: { type: boolean, description: RabbitMQ certainly does not run }
   why: { description: Why it does not }
   version: { description: The version of RabbitMQ }
 run:
@@ -33,4 +34,8 @@ run:
     status = json.loads(asked.stdout) if asked.returncode == 0 else None
     why = problem(node, status) if status else "RabbitMQ does not answer"
     version = status["versions"].get(node, {}).get("rabbitmq_version", "") if status else ""
-    print(json.dumps({"healthy": why == "", "why": why, "version": version}))
+    # A node with an alarm, in maintenance or without an answer still holds the replicas of its queues.
+    unit = ["systemctl", "show", "--value", "--property", "ActiveState", "rabbitmq-server.service"]
+    stopped = subprocess.run(unit, capture_output=True, text=True).stdout.strip() in ("inactive", "failed")
+    down = node not in status["running_nodes"] if status else stopped
+    print(json.dumps({"healthy": why == "", "down": down, "why": why, "version": version}))
