@@ -7,6 +7,7 @@ import { exitCodes } from '../../exit-codes.ts'
 import { roomIn, table } from '../../view/table.ts'
 import { fault } from './fault.ts'
 import { directoryFlag, directoryOf, listIn, runningLab } from './running-lab.ts'
+import { shell } from './shell.ts'
 
 const install: Command = {
   name: 'lab hosts install',
@@ -135,7 +136,7 @@ const status: Command = {
   },
 }
 
-export const labHosts: readonly Command[] = [install, up, down, status, fault]
+export const labHosts: readonly Command[] = [install, up, shell, down, status, fault]
 
 function extraHost(word: string): ExtraHost {
   const known: readonly ExtraHost[] = ['docker', 'haproxy', 'supervise', 'script']
@@ -190,6 +191,7 @@ async function show({ flags, terminal }: Invocation, lab: HostsLab) {
   const [identity, known] = [join(directory, 'ssh/id_ed25519'), join(directory, 'ssh/known_hosts')]
   const options = ['-i', identity, '-o', `UserKnownHostsFile=${known}`]
   terminal.out(`
+  ${argvText(['quorate', 'lab', 'hosts', 'shell', ...(flags.text('directory') === undefined ? [] : ['--directory', directory])])}
   export QUORATE_INVENTORY=${argvText([inventory])}${kubeconfig ? `\n  export KUBECONFIG=${argvText([kubeconfig])}` : ''}
   ${argvText(['ssh', ...options, `ops@${lab.hosts[0]?.address ?? ''}`])}`)
   return exitCodes.done

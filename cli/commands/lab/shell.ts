@@ -1,0 +1,93 @@
+import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import type { HostsLab } from '../../../lab/hosts/handle.ts'
+import type { Command, Invocation } from '../../command.ts'
+import { exitCodes } from '../../exit-codes.ts'
+import { homeDirectory } from '../../home.ts'
+import { onInterrupt } from '../../interrupt.ts'
+import { takeDirectory } from '../up.ts'
+import { directoryFlag, runningLab } from './running-lab.ts'
+
+export const shell: Command = {
+  name: 'lab hosts shell',
+  usage: '[--directory DIR]',
+  summary: 'open a shell in which every command goes to the hosts lab',
+  details: `Starts a Temporal dev server and a worker for the lab, and bash with their settings. Your own server, worker,
+inventory, record, policy and notices are not used there; your own runbooks and actions are. Both end with the shell, and the lab
+continues.`,
+  flags: { directory: directoryFlag },
+  positionals: { min: 0, max: 0 },
+  async run(invocation) {
+    const lab = await runningLab(invocation)
+    const directory = takeDirectory(homeDirectory(invocation.environment), 'hosts-lab-shell')
+    const interrupt = onInterrupt()
+    try {
+      await runShell(invocation, lab, directory, interrupt.signal)
+    } catch (error) {
+      if (!interrupt.signal.aborted) throw error
+    } finally {
+      interrupt.release()
+    }
+    return interrupt.signal.aborted ? exitCodes.interrupted : exitCodes.done
+  },
+}
+
+async function runShell(
+  { environment: given, terminal }: Invocation,
+  lab: HostsLab,
+  directory: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { createBinaryFinder } = await import('../../../lab/programs/binaries.ts')
+  const { startTemporal } = await import('../../../lab/temporal.ts')
+  const { attributeNames } = await import('../../../worker/search-attributes.ts')
+  const { onlyServer, startWorkerProcess } = await import('../../worker-process.ts')
+  const home = join(directory, 'home')
+  rmSync(home, { recursive: true, force: true })
+  mkdirSync(home)
+  // Commands look for the lab under this name in their home.
+  symlinkSync(lab.directory, join(home, 'hosts-lab'))
+  const temporal = await startTemporal({
+    binary: (await createBinaryFinder({ onProgress: terminal.err }).temporal()).path,
+    logFile: join(home, 'temporal.log'),
+    searchAttributes: attributeNames,
+  })
+  try {
+    const { address, uiUrl } = temporal
+    const { inventory, kubernetes } = lab
+    const environment = {
+      ...onlyServer(withoutSettings(given), address),
+      ...{ QUORATE_HOME: home, QUORATE_INVENTORY: inventory, QUORATE_TEMPORAL_UI: uiUrl },
+      KUBECONFIG: kubernetes?.kubeconfig ?? '/dev/null',
+    }
+    const mark = { lab: randomUUID(), host: 'worker' }
+    const options = { directory: home, address, inventory, mark, environment, say: terminal.err, signal }
+    const worker = await startWorkerProcess(options)
+    try {
+      terminal.err(
+        `This shell knows only the lab's cluster ${lab.cluster}. Runs: ${uiUrl}. \`exit\` ends it.`,
+      )
+      // A file that bash reads at its start could set the variables of the real set-up again.
+      const env = { ...environment, PS1: '(lab) \\$ ' }
+      const bash = spawn('bash', ['--noprofile', '--norc'], { env, stdio: 'inherit' })
+      const hangUp = (): void => void bash.kill('SIGHUP')
+      signal.addEventListener('abort', hangUp, { once: true })
+      if (signal.aborted) hangUp()
+      await once(bash, 'exit')
+    } finally {
+      await worker.stop()
+    }
+  } finally {
+    await temporal.stop()
+  }
+}
+
+const kept = /^QUORATE_(RUNBOOKS|ACTIONS|KUBERNETES|DEBUG)$/
+
+function withoutSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const isSetting = (name: string) => name === 'BASH_ENV' || (name.startsWith('QUORATE_') && !kept.test(name))
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !isSetting(name)))
+}
