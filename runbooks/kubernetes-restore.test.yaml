@@ -43,6 +43,26 @@ tests:
           },
         ]
 
+  - name: says which members there will be, where, and the margin
+    inputs: { acknowledgeUnreachable: [host-2, host-3] }
+    given:
+      recover.plan:
+        seats: [{ member: host-1, host: host-1 }, { member: host-4, host: host-4, moved: true }]
+        left: [host-3]
+    expect:
+      end: waiting
+      changes: []
+      waits:
+        - at: consent
+          message: '/deleted after.*exist again.*host-1 on host-1, host-4 on host-4. The margin is 0.*left for host-3.*No API server runs on host-4/'
+
+  - name: a named snapshot that is damaged is refused before the control plane stops
+    inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
+    given:
+      recover.plan: { seats: [{ host: host-1 }] }
+      snapshot.verify: { ok: false, why: It is incomplete. }
+    expect: { end: failed, message: It is incomplete., changes: [], waits: [] }
+
   - name: a rejection ends it
     decide: [{ reject: consent, by: ada, comment: host-2 comes back at nine }]
     expect: { end: failed, message: 'rejected by ada: host-2 comes back at nine', changes: [] }
@@ -101,3 +121,11 @@ tests:
         - kubernetes.kubelet.restart: { host: host-1 }
       waits: []
       outputs: { way: none, otherNodes: [node-9], notKnown: [No host has data.] }
+
+  - name: nodes that could not be listed are not none
+    given:
+      recover.survey: { lost: false, why: 'etcd-1 and etcd-2 answer.' }
+      kubernetes.inspect: { stopped: [host-1] }
+      kubernetes.pods.unknown: { nodes: [], why: The API server said 403. }
+    expect:
+      outputs: { otherNodes: [(unknown)], notKnown: [No host has data., The API server said 403.] }

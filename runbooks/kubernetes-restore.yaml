@@ -8,9 +8,9 @@ description: |
   hosts, so that none of them works with the former state. It restores etcd from a snapshot or from the data
   of a survivor (etcd-restore-snapshot, etcd-restore-survivor), with a revision above all former ones. Then it
   starts the API servers, waits until they are ready, starts the controllers, and restarts the kubelets. Pods
-  continue to run meanwhile. At the end it names the objects that are lost, and the pods that run and that the
-  restored cluster does not know. If an earlier run ended after it had stopped the control plane, this one
-  starts it again.
+  continue to run meanwhile. At the end it names the members, the objects that are lost, the deleted ones
+  that exist again, and the pods that run and that the restored cluster does not know. If an earlier run ended
+  after it had stopped the control plane, this one starts it again.
 
 quorum: lost
 
@@ -52,13 +52,14 @@ steps:
         onFailure: fail
       - id: before
         uses: kubernetes.inspect
-        with: { cluster: '${{ inputs.cluster }}' }
+        with: { cluster: '${{ inputs.cluster }}', etcd: true }
         onFailure: fail
 
   - set:
       unconfirmed: '${{ steps.before.unreachable.filter(h, !(h in inputs.acknowledgeUnreachable)) }}'
       # An earlier run may have restored etcd and ended before it started the control plane.
       way: "${{ !steps.survey.lost ? 'none' : inputs.way != 'recommended' ? inputs.way : inputs.snapshotPath != '' ? 'snapshot' : steps.survey.recommend }}"
+      missing: '${{ [""].filter(name, name != "") }}'
 
   - name: the control plane can be stopped and started
     onFailure: fail
@@ -89,24 +90,65 @@ steps:
       - that: vars.way != "survivor" || steps.survey.hosts.exists(h, h.member != "" && h.data == "there")
         else: '${{ steps.survey.survivor.loses }}'
 
-  - name: every member can get a host
+  - id: agree
+    name: agree on the restore
     if: steps.survey.lost
-    uses: recover.plan
-    with: { cluster: '${{ inputs.cluster }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }
-    onFailure: fail
+    steps:
+      - id: plan
+        name: every member can get a host
+        uses: recover.plan
+        with:
+          { cluster: '${{ inputs.cluster }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }
+        onFailure: fail
 
-  - id: consent
-    if: steps.survey.lost
-    name: 'restore the control plane (way: ${{ vars.way }})'
-    approve:
-      message: |
-        ${{ steps.survey.summary }}
+      - set:
+          seats: '${{ has(steps.plan.seats) ? steps.plan.seats : [] }}'
+          missing: '${{ has(steps.plan.left) ? steps.plan.left : [] }}'
+      - set:
+          margin: '${{ (vars.seats.size() - 1) / 2 }}'
+          bare: '${{ vars.seats.map(s, s.host).filter(h, !(h in steps.before.planes)) }}'
 
-        **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' ? steps.survey.survivor.loses : inputs.snapshotPath == '' ? steps.survey.snapshot.loses : 'Everything is lost that was written after the snapshot ' + inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }}
+      # The survey has verified the newest backup. A snapshot that must be copied or decrypted is verified later.
+      - if: vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) && !inputs.snapshotPath.endsWith(".age")
+        steps:
+          - id: named
+            uses: snapshot.verify
+            with:
+              cluster: '${{ inputs.cluster }}'
+              host: '${{ inputs.snapshotHost }}'
+              path: '${{ inputs.snapshotPath }}'
+            onFailure: fail
+          - name: the snapshot can be restored
+            onFailure: fail
+            assert:
+              - that: steps.named.ok
+                else: 'This snapshot cannot be used: ${{ steps.named.why }} Choose another. Nothing was changed.'
 
-        **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to run, but nothing replaces one that fails. Afterwards, kubelets end the pods that were created later than the restored state. The run names them and the lost objects.
+      - id: consent
+        name: 'restore the control plane (way: ${{ vars.way }})'
+        approve:
+          message: |
+            ${{ steps.survey.summary }}
 
-        Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+            **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' ? steps.survey.survivor.loses : inputs.snapshotPath == '' ? steps.survey.snapshot.loses : 'Everything is lost that was written after the snapshot ' + inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }} Objects that were deleted after the restored state exist again.
+
+            **The members will be** ${{ vars.seats.map(s, s.member + ' on ' + s.host).join(', ') }}. ${{ vars.margin == 0 ? 'The margin is 0: etcd stops again if any of them fails.' : 'The margin is ' + string(vars.margin) + ': so many of them may fail.' }}${{ vars.missing.size() == 0 ? '' : ' No host is left for ' + vars.missing.join(', ') + ': add members afterwards (etcd-add-member).' }}${{ vars.bare.size() == 0 ? '' : ' No API server runs on ' + vars.bare.join(', ') + '.' }}
+
+            **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to run, but nothing replaces one that fails. Afterwards, kubelets end the pods that were created later than the restored state. The run names them and the objects.
+
+            Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+
+      # This comes before the stop, so a spare that cannot get the version is refused before the question.
+      - id: spares
+        forEach: vars.seats.filter(s, s.moved)
+        as: seat
+        steps:
+          - name: "${{ seat.host }}: get the members' version of etcd"
+            uses: etcd.binary.match
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}', from: '${{ seat.model }}' }
+            undo:
+              - uses: etcd.binary.restore
+                with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}' }
 
   - name: restore ${{ inputs.cluster }}
     steps:
@@ -200,10 +242,10 @@ steps:
         name: the API servers are ready
         gate: kubernetes.inspect
         with: { cluster: '${{ inputs.cluster }}' }
-        until: gate.apiServersReady
+        until: gate.apiServersReady && !gate.unreachable.exists(h, h in steps.before.planes)
         every: 1s
         timeout: 10m
-        else: 'etcd is restored, but not every API server became ready. See its log on the host: crictl logs, or /var/log/pods.'
+        else: 'etcd is restored, but not every API server is known to be ready. See its log on the host: crictl logs, or /var/log/pods.'
 
       # Each of them begins with an empty memory.
       - id: startControllers
@@ -231,11 +273,11 @@ steps:
         name: the control plane is complete, and stays so
         gate: kubernetes.inspect
         with: { cluster: '${{ inputs.cluster }}' }
-        until: gate.complete
+        until: gate.complete && !gate.unreachable.exists(h, h in steps.before.planes)
         stable: ${{ inputs.stable }}
         every: 1s
         timeout: 10m
-        else: 'The API servers were ready, but the control plane is not complete.'
+        else: 'The API servers were ready, but the control plane is not known to be complete.'
     always:
       - name: tell people how it ended
         notify:
@@ -253,15 +295,29 @@ steps:
       host: '${{ steps.complete.hosts.filter(h, h.ready)[0].host }}'
       pods: '${{ steps.running.pods }}'
       looked: '${{ steps.running.nodes }}'
+      lost: '${{ steps.before.unreachable }}'
+
+  - id: after
+    name: look at the members
+    uses: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}', hash: false }
+
+  - set:
+      unseen: "${{ steps.before.unreachable.size() == 0 ? '' : 'More may be lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.' }}"
 
 outputs:
   way: '${{ vars.way }}'
+  members: '${{ steps.after.members.map(m, m.name + " on " + m.host) }}'
+  margin: '${{ steps.after.margin }}'
+  missingMembers: '${{ vars.missing }}'
   restoredRevision: '${{ vars.revision }}'
   lostRevisions: '${{ vars.lostRevisions }}'
   lostObjects: '${{ steps.lost.objects }}'
   moreObjects: '${{ steps.lost.more }}'
+  revivedObjects: '${{ has(steps.lost.revived) ? steps.lost.revived : [] }}'
+  moreRevived: '${{ has(steps.lost.moreRevived) ? steps.lost.moreRevived : 0 }}'
   unknownPods: '${{ steps.unknown.pods }}'
-  otherNodes: '${{ steps.unknown.nodes }}'
-  notKnown: '${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why]).filter(why, why != "") }}'
+  otherNodes: '${{ steps.unknown.why == "" ? steps.unknown.nodes : ["(unknown)"] }}'
+  notKnown: '${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why, vars.unseen]).filter(why, why != "") }}'
   formerData: '${{ steps.lost.from }}'
   apiServers: '${{ steps.complete.hosts.filter(h, h.ready).map(h, h.host) }}'

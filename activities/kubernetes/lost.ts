@@ -1,8 +1,7 @@
-import { dirname } from 'node:path/posix'
 import { z } from 'zod'
-import type { Cluster } from '../../dsl/inventory/inventory.ts'
+import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { loginOf } from '../backup/etcdctl-access.ts'
+import { etcdctlAccess } from '../backup/etcdctl-access.ts'
 import { lineOf } from '../backup/snapshot-script.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, layoutOn, memberOn } from '../common/look-up.ts'
@@ -10,6 +9,7 @@ import { dataOn } from '../dir/actions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { compareLogEnds, logEnd, type LogEnd } from '../host/files/data-directories.ts'
 import { logApart } from '../host/files/names.ts'
+import { scratchOn } from '../host/files/places.ts'
 import { copyFunction } from '../recover/survivor.ts'
 import { runThrowaway } from '../recover/throwaway.ts'
 import {
@@ -18,6 +18,8 @@ import {
   mostObjects,
   mostOfKind,
   objectsLost,
+  objectsRevived,
+  revivedObject,
   unimportantKeys,
 } from './objects.ts'
 
@@ -27,7 +29,7 @@ const limitMs = 60 * 60_000
 export const kubernetesLost = defineAction({
   name: 'kubernetes.lost',
   title: 'find the objects that a restore has lost',
-  doc: `Looks into the data that this run has set aside, and names the Kubernetes objects that were written there after a revision. Starts a throw-away etcd with a copy of the newest data on its host, on loopback, and removes the copy. Reads at most ${mostKeys} keys, and names at most ${mostOfKind} objects of each kind, and ${mostObjects} in all. Leaves out events and leases. Cannot see objects that were deleted after that revision and exist again.`,
+  doc: `Looks into the data that this run has set aside, and names the Kubernetes objects that were written there after a revision. Also names those that were deleted after it, and so exist again in the restored cluster. Starts a throw-away etcd with a copy of the newest data on its host, on loopback, and removes the copy. Reads at most ${mostKeys} keys, and names at most ${mostOfKind} objects of each kind, and ${mostObjects} in all. Leaves out events and leases.`,
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -37,26 +39,51 @@ export const kubernetesLost = defineAction({
   output: z.strictObject({
     objects: z.array(lostObject).describe('The objects, by kind'),
     more: z.int().describe('The number of further objects'),
+    revived: z.array(revivedObject).describe('The objects that were deleted later and exist again, by kind'),
+    moreRevived: z.int().describe('The number of further such objects'),
     from: z.string().describe('The data that tells it, as HOST:PATH; "" if there is none'),
-    why: z.string().describe('Why nothing is known, as a sentence; "" if the data was read'),
+    why: z.string().describe('What is not known and why, as a sentence; "" if the data was compared'),
   }),
   example: { cluster: 'demo', revision: 1200 },
   timeoutMs: limitMs,
   run: async ({ cluster: name, revision }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const newest = await newestAside(context, cluster)
+    const { newest, unread } = await newestAside(context, cluster)
+    const notKnown = (from: string, why: string) => ({
+      ...{ objects: [], more: 0, revived: [], moreRevived: 0, from },
+      why: `The lost and the revived objects are not known. ${why}`,
+    })
     if (newest === undefined)
-      return { objects: [], more: 0, from: '', why: 'No host has data that this run has set aside.' }
+      return notKnown('', unread.join(' ') || 'No host has data that this run has set aside.')
     const from = `${newest.host}:${newest.path}`
     const answer = await attempt(() => laterKeys(context, cluster, newest, revision))
-    if ('why' in answer) return { objects: [], more: 0, from, why: answer.why }
-    const keys = answer.value.flatMap((line): LaterKey[] => {
-      const [, how, key = ''] = /^key (created|changed) (.*)$/.exec(line) ?? []
-      return how === 'created' || how === 'changed' ? [{ how, key }] : []
-    })
-    const unread = Number(lineOf(answer.value, 'total')) - keys.length
-    const { objects, more } = objectsLost(keys)
-    return { objects, more: more + unread, from, why: '' }
+    if ('why' in answer) return notKnown(from, answer.why)
+    const lines = answer.value
+    if (Number(lineOf(lines, 'revision')) < revision)
+      return notKnown(from, `The newest data that is left, ${from}, is older than the restored one.`)
+    const keysOf = (how: string) =>
+      lines.flatMap((line) => (line.startsWith(`key ${how} `) ? [line.slice(how.length + 5)] : []))
+    const later = (['created', 'changed'] as const).flatMap((how) =>
+      keysOf(how).map((key): LaterKey => ({ how, key })),
+    )
+    const deleted = keysOf('deleted')
+    const [lost, revived] = [objectsLost(later), objectsRevived(deleted)]
+    const unlisted = lineOf(lines, 'unlisted')
+    return {
+      objects: lost.objects,
+      more: lost.more + Number(lineOf(lines, 'total')) - later.length,
+      revived: revived.objects,
+      moreRevived: revived.more + Number(lineOf(lines, 'deleted')) - deleted.length,
+      from,
+      why: [
+        ...(unread.length === 0 ? [] : ['More objects may be lost.', ...unread]),
+        ...(unlisted === ''
+          ? []
+          : [
+              `The revived objects are not known, because the restored cluster did not list its keys: ${unlisted}.`,
+            ]),
+      ].join(' '),
+    }
   },
 })
 
@@ -67,23 +94,31 @@ interface Aside {
   readonly end: LogEnd
 }
 
-/** Returns the data with the longest log among all that this run has set aside. Skips what cannot be read. */
-async function newestAside(context: ActionContext, cluster: Cluster): Promise<Aside | undefined> {
-  const found = await Promise.all(
-    hostsOf(cluster).map(async (host): Promise<readonly Aside[]> => {
-      const data = await attempt(() => dataOn({ cluster: cluster.name, host }, context))
-      if ('why' in data) return []
-      const { dirs, aside } = data.value
-      const ends = dirs.aside
-        .filter(({ path }) => aside.includes(path))
-        .map(async ({ path, log }): Promise<readonly Aside[]> => {
-          const end = await attempt(() => logEnd(context.host(host), log))
-          return 'value' in end ? [{ host, path, log, end: end.value }] : []
-        })
-      return (await Promise.all(ends)).flat()
-    }),
+/** Returns the data with the longest log among all that this run has set aside, and why other data could not be read. */
+async function newestAside(context: ActionContext, cluster: Cluster) {
+  const looks = await Promise.all(hostsOf(cluster).map((host) => asideOn(context, cluster, host)))
+  const found = looks.flat().flatMap((look) => ('value' in look ? [look.value] : []))
+  return {
+    newest: found.toSorted((a, b) => compareLogEnds(b.end, a.end))[0],
+    unread: looks.flat().flatMap((look) => ('why' in look ? [look.why] : [])),
+  }
+}
+
+async function asideOn(
+  context: ActionContext,
+  cluster: Cluster,
+  host: string,
+): Promise<readonly ({ readonly value: Aside } | { readonly why: string })[]> {
+  const data = await attempt(() => dataOn({ cluster: cluster.name, host }, context))
+  if ('why' in data) return [data]
+  const { dirs, aside } = data.value
+  return Promise.all(
+    dirs.aside
+      .filter(({ path }) => aside.includes(path))
+      .map(({ path, log }) =>
+        attempt(async () => ({ host, path, log, end: await logEnd(context.host(host), log) })),
+      ),
   )
-  return found.flat().toSorted((a, b) => compareLogEnds(b.end, a.end))[0]
 }
 
 async function laterKeys(
@@ -93,39 +128,47 @@ async function laterKeys(
   revision: number,
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)
-  const copy = `${dirname(path)}/.quorate-lost-${context.run.key}`
+  const copy = await scratchOn(context.host(host), layout, 'lost', context.run)
   const apart = logApart(layout) === undefined ? '' : log
   const words = [path, copy, memberOn(cluster, host) ?? host, apart, String(revision)]
+  const { flags, login } = await etcdctlAccess(context.host(host), cluster, layout)
+  const endpoints = Object.values(cluster.members).map((on) => clientUrl(layoutOn(cluster, on)))
   return runThrowaway(context, {
     host: context.host(host),
     layout,
     part: 'lost',
     script: lostScript,
-    words: [...words, String(mostKeys), unimportantKeys],
-    login: await loginOf(cluster),
+    words: [...words, String(mostKeys), unimportantKeys, `--endpoints=${endpoints.join(',')}`, ...flags],
+    login,
     limitMs,
   })
 }
 
 /**
  * Arguments: data directory, target of the copy, member's name, directory of a separate log, revision, number of keys, keys to
- * leave out. Prints a line `key created KEY` or `key changed KEY` for each later key, and their number.
+ * leave out, and the flags with which etcdctl reaches the restored cluster. Prints the revision of the data, a line
+ * `key created|changed|deleted KEY` for each later change, and their numbers. Kubernetes compacts its history every few
+ * minutes, so a deletion shows only as a key that the restored cluster has from before, and the former data has not.
  */
 const lostScript = String.raw`
 ${copyFunction}
-copy=$2
+copy=$2 after=$5 most=$6 skipped=$7
 throwaway_clean() { rm -rf "$copy"; }
 throwaway_begin
 copy_directory "$1" "$copy" "$4"
 throwaway_start "$copy" "$3" --force-new-cluster
+shift 7
 ctl --command-timeout=10m get '' --from-key --keys-only -w fields >"$copy/keys" || fail 'the keys could not be listed'
-awk -v after="$5" -v most="$6" -v skipped="$7" '
-  /^"Key" : / { key = substr($0, 10, length($0) - 10) }
-  /^"CreateRevision" : / { created = $3 }
-  /^"ModRevision" : / && $3 + 0 > after + 0 && key !~ skipped {
-    total++
-    if (total <= most) print "key", (created + 0 > after + 0 ? "created" : "changed"), key
-  }
-  END { print "total", total + 0 }
-' "$copy/keys"
+said=$(ETCDCTL_API=3 "$bin/etcdctl" "$@" --command-timeout=10m get '' --from-key --keys-only -w fields 2>&1 >"$copy/restored") ||
+  { echo "unlisted exit code $?, $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300)"; : >"$copy/restored"; }
+awk -v after="$after" -v most="$most" -v skipped="$skipped" '
+  { isFormer = FILENAME == ARGV[1] }
+  /^"Revision" : / && isFormer { print "revision", $3 }
+  /^"Key" : / { key = substr($0, 10, length($0) - 10); if (isFormer) former[key] = 1 }
+  /^"CreateRevision" : / { isNew = $3 + 0 > after + 0 }
+  !/^"ModRevision" : / || key ~ skipped { next }
+  isFormer && $3 + 0 > after + 0 && ++total <= most { print "key", (isNew ? "created" : "changed"), key }
+  !isFormer && !isNew && !(key in former) && ++deleted <= most { print "key deleted", key }
+  END { print "total", total + 0; print "deleted", deleted + 0 }
+' "$copy/keys" "$copy/restored"
 `

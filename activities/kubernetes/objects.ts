@@ -16,6 +16,8 @@ export const lostObject = z.strictObject({
 })
 type LostObject = z.output<typeof lostObject>
 
+export const revivedObject = lostObject.pick({ kind: true, name: true })
+
 /** The number of objects that are named for each kind, and in all. */
 export const mostOfKind = 20
 export const mostObjects = 500
@@ -40,6 +42,15 @@ export function objectsLost(keys: readonly LaterKey[]): { objects: LostObject[];
     .flatMap((ofKind) => sortedBy(ofKind, order).slice(0, mostOfKind))
     .slice(0, mostObjects)
   return { objects: sortedBy(objects, order), more: all.length - objects.length }
+}
+
+/** Names the objects under keys that were deleted after the restored revision, with the same limits. Pure. */
+export function objectsRevived(keys: readonly string[]): {
+  objects: z.output<typeof revivedObject>[]
+  more: number
+} {
+  const { objects, more } = objectsLost(keys.map((key) => ({ how: 'changed', key })))
+  return { objects: objects.map(({ kind, name }) => ({ kind, name })), more }
 }
 
 const sortedBy = <Item>(items: readonly Item[], order: (item: Item) => string): Item[] =>

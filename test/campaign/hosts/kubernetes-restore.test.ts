@@ -9,7 +9,7 @@ import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { moreWrites, revisionsAbove, untilLeaderless } from '../../support/recovery.ts'
 import { untilSound } from '../../support/membership.ts'
-import { textOf, until } from '../../support/world.ts'
+import { textOf, until, whoIsWhere } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
 
 jest.setTimeout(900_000)
@@ -132,14 +132,19 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     await untilSound(world, 3)
   })
 
+  let survivor = ''
+  let lost: readonly string[] = []
+
   test('two of three hosts are lost, and a snapshot brings the control plane back', async () => {
     await runPod('h1', 'known')
+    await api('h1').ask('POST', configMaps, { metadata: { name: 'deleted' } })
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
-    const survivor = textOf(backup['host'])
-    const lost = planes.filter((host) => host !== survivor)
+    survivor = textOf(backup['host'])
+    lost = planes.filter((host) => host !== survivor)
     const client = api(survivor)
     await runPod(survivor, 'later')
     await client.ask('POST', configMaps, { metadata: { name: 'later' } })
+    expect(await client.ask('DELETE', `${configMaps}/deleted`)).toMatchObject({ status: 200 })
     const writer = startApiWriter(world.lab, [survivor])
     await moreWrites(writer)
     await Promise.all(lost.map((host) => world.lab.kill(host)))
@@ -148,20 +153,25 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
 
     const inputs = { cluster: 'demo', way: 'snapshot', acknowledgeUnreachable: lost, stable: '1s' }
     const run = await world.start('kubernetes-restore', inputs)
-    expect(await approve(run)).toContain(`control plane stops** on ${survivor}`)
+    const question = await approve(run)
+    expect(question).toContain(`control plane stops** on ${survivor}`)
+    expect(question).toMatch(/members will be\*\* .*h4 on h4.*The margin is 0.*No API server runs on h4/)
     const { outputs } = await run.result()
     await moreWrites(writer, 20)
     await writer.stop()
 
     const revision = Number(backup['revision'])
     expect(outputs).toMatchObject({
-      ...{ way: 'snapshot', restoredRevision: revision, notKnown: [], apiServers: [survivor] },
+      ...{ way: 'snapshot', restoredRevision: revision, apiServers: [survivor] },
       lostObjects: expect.arrayContaining([
         { kind: 'pods', name: 'default/later', now: 'gone' },
         { kind: 'configmaps', name: 'default/later', now: 'gone' },
       ]),
       unknownPods: [expect.objectContaining({ host: 'h4', namespace: 'default', name: 'later' })],
-      otherNodes: lost,
+      revivedObjects: [{ kind: 'configmaps', name: 'default/deleted' }],
+      notKnown: [`More may be lost: the data on ${lost.join(', ')} could not be read.`],
+      ...{ otherNodes: [], margin: 0, missingMembers: [lost[1]] },
+      members: expect.arrayContaining([`${survivor} on ${survivor}`, 'h4 on h4']),
     })
     const { lost: missing } = await writer.verify(endpointOn(survivor))
     expect(missing).toHaveLength(revisionsAbove(acknowledged, revision).length)
@@ -171,5 +181,33 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     const { uid } = (outputs['unknownPods'] as readonly { readonly uid: string }[])[0] ?? { uid: 'none' }
     const look = `cat /proc/[0-9]*/mountinfo 2>/dev/null | grep -q ${uid} || echo gone`
     await soon('the kubelet to end the unknown pod', async () => (await sh('h4', look)) === 'gone')
+  })
+
+  test('both lost hosts return with a quorum of the former cluster, and are fenced', async () => {
+    await Promise.all(lost.map((host) => world.lab.boot(host)))
+    const serves = async (host: string) => (await world.lab.etcdctl(host, 'endpoint', 'health')).code === 0
+    for (const host of lost) await soon(`the former cluster to serve on ${host}`, () => serves(host))
+    const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
+    expect(outputs).toEqual({ fenced: expect.arrayContaining([...lost]), away: [] })
+    for (const host of lost) expect(await sh(host, 'pidof etcd || echo none')).toBe('none')
+    await untilSound(world, 2)
+  })
+
+  test("root's files in a directory of another user are restored, also on a spare that had an older etcd", async () => {
+    for (const host of lost)
+      await sh(host, `sed -i 's/\\(image: .*:\\).*/\\13.4.1-0/' /etc/kubernetes/quorate/etcd.yaml`)
+    await sh(survivor, 'chown nobody /var/lib/etcd')
+    await api(survivor).ask('POST', configMaps, { metadata: { name: 'last' } })
+    await world.lab.kill('h4')
+    const inputs = { cluster: 'demo', way: 'survivor', acknowledgeUnreachable: ['h4'], stable: '1s' }
+    const run = await world.start('kubernetes-restore', inputs)
+    await approve(run)
+    const { outputs } = await run.result()
+    expect(outputs).toMatchObject({ way: 'survivor', lostObjects: [], revivedObjects: [], otherNodes: [] })
+    await untilSound(world, 2)
+    const spare = Object.values(whoIsWhere(world).hosts).find((host) => host !== survivor) ?? ''
+    expect(lost).toContain(spare)
+    expect(await sh(spare, `grep image: ${folder}/etcd.yaml`)).toContain(world.lab.version)
+    expect(await api(survivor).ask('GET', `${configMaps}/last`)).toMatchObject({ status: 200 })
   })
 })
