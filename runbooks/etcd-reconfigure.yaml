@@ -6,7 +6,8 @@ description: |
   The run can change quota, compaction, timeouts, logging, feature gates, and the certificates for clients and
   peers. Before it stops the first member, a throw-away etcd on every host tries the new settings. The run
   also compares new certificates with the present ones, so that all members trust each other at every moment.
-  The former configuration and certificates stay beside the new ones, and a rollback restores them.
+  The former configuration and certificates stay beside the new ones, and a rollback restores them. A cluster of
+  one member is down during the restart, so the run asks first.
 
 inputs:
   cluster:
@@ -50,7 +51,7 @@ steps:
         else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
       - that: steps.before.healthy && (steps.before.agree || steps.before.skew > 0 && !steps.before.comparable)
         else: 'Members of ${{ inputs.cluster }} are unhealthy or hold different data.'
-      - that: steps.before.margin >= 1
+      - that: steps.before.margin >= 1 || steps.before.members.size() == 1
         else: '${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters, margin ${{ steps.before.margin }}). Add members first (etcd-expand).'
 
   - id: plan
@@ -66,6 +67,14 @@ steps:
     assert:
       - that: steps.plan.problems.size() == 0
         else: "The settings of ${{ inputs.cluster }} cannot be changed: ${{ steps.plan.problems.join(' ') }}"
+
+  - id: consent
+    name: '${{ inputs.cluster }} does not answer while its only member is down'
+    if: steps.before.voters == 1
+    approve:
+      message: |
+        ${{ inputs.cluster }} has only one member. It does not answer from the stop of that member until its start,
+        usually for some seconds. Change it now?
 
   - if: inputs.backup
     uses: etcd.backup
@@ -122,7 +131,7 @@ steps:
         with: { cluster: '${{ inputs.cluster }}', hash: false }
 
       - id: leadership
-        if: steps.now.leader == member.name
+        if: steps.now.leader == member.name && steps.before.voters > 1
         steps:
           - uses: etcd.leader.move
             with: { cluster: '${{ inputs.cluster }}', from: '${{ member.name }}' }
@@ -130,7 +139,10 @@ steps:
       - id: stop
         name: '${{ member.name }}: stop etcd on ${{ member.host }}'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        with:
+          cluster: '${{ inputs.cluster }}'
+          host: '${{ member.host }}'
+          alone: '${{ steps.before.voters == 1 }}'
         undo:
           - name: '${{ member.name }}: start etcd on ${{ member.host }} as it was'
             uses: service.start
@@ -180,7 +192,10 @@ steps:
         with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
         undo:
           - uses: service.stop
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+            with:
+              cluster: '${{ inputs.cluster }}'
+              host: '${{ member.host }}'
+              alone: '${{ steps.before.voters == 1 }}'
 
       - id: back
         name: '${{ member.name }} is healthy again, and stays so'

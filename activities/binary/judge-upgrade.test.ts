@@ -68,6 +68,11 @@ test.each<[string, UpgradeFacts, RegExp]>([
   ['3.5.1', facts('3.5.1', all('3.4.23')), /etcd 3\.5\.1: .*#13766.*later patch/],
   ['3.6.3', facts('3.6.3', all('3.5.35')), /etcd 3\.6\.3: .*later patch/],
   ['3.4 with authentication', facts('3.5.35', all('3.4.23'), { auth: true }), /auth disable/],
+  [
+    '3.4 without a leader to ask',
+    facts('3.5.35', all('3.4.23'), { auth: 'unknown' }),
+    /unknown whether demo uses auth/,
+  ],
   ['a silent member', facts('3.6.16', ['3.5.35', '', '3.5.35']), /^b does not answer/],
   ['a downgrade', facts('3.7.3', all('3.6.16'), { downgradeTo: '3.5.0' }), /downgrade of demo to 3\.5\.0/],
   ['3.8', facts('3.8.0', all('3.7.3')), /Quorate cannot upgrade to/],

@@ -10,8 +10,8 @@ export interface UpgradeFacts {
   readonly clusterVersion: string
   /** The target of a downgrade that is enabled; "" without one. */
   readonly downgradeTo: string
-  /** True if authentication is enabled. */
-  readonly auth: boolean
+  /** True if authentication is enabled; unknown without a leader. */
+  readonly auth: boolean | 'unknown'
   readonly members: readonly UpgradeMember[]
 }
 
@@ -130,7 +130,9 @@ function floorsOf({ cluster, auth, members, to }: UpgradeFacts): {
   const forAuth =
     auth && hop.notWithAuth !== undefined
       ? [
-          `${cluster} uses authentication: ${hop.notWithAuth}. Block all clients and disable authentication (etcdctl auth disable) until the upgrade is finished.`,
+          auth === 'unknown'
+            ? `It is unknown whether ${cluster} uses authentication, because no leader answers: ${hop.notWithAuth}. Bring the cluster back first.`
+            : `${cluster} uses authentication: ${hop.notWithAuth}. Block all clients and disable authentication (etcdctl auth disable) until the upgrade is finished.`,
         ]
       : []
   return hop.verdict === 'refuse'

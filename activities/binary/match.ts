@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../common/answer.ts'
 import { attempt, RefusedError } from '../common/failure.ts'
@@ -7,6 +7,7 @@ import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { minorOf } from '../etcd/client/versions.ts'
 import { canStage, isPod, sourceOf } from './can-stage.ts'
 import { etcdProgram } from './programs.ts'
+import { membersSharing } from './shared-programs.ts'
 import { stageOn } from './stage.ts'
 import { canSwitch, switchPrograms } from './switch.ts'
 
@@ -105,20 +106,9 @@ async function canGet(
 ): Promise<Answer> {
   if (layoutOn(cluster, host).service.manager === 'docker')
     return no(`The container on ${host} has its own image.`)
-  const sharing = sharingPrograms(context.inventory, cluster, host)
+  const [sharing] = membersSharing(context.inventory, cluster, host)
   if (sharing !== undefined) return no(`${sharing} uses the same programs.`)
   const source = await sourceOf(cluster, version)
   const staging = { cluster, host, version, ...(source && { source }) }
   return allOf(await Promise.all([canStage(context, staging), canSwitch(context, cluster, host, version)]))
-}
-
-/** Returns a member of any cluster that starts from the binDir of a host, as "NAME of CLUSTER". */
-function sharingPrograms({ clusters, hosts }: Inventory, own: Cluster, host: string): string | undefined {
-  const { binDir } = layoutOn(own, host)
-  return Object.values(clusters).flatMap(({ name, members, etcd }) =>
-    Object.entries(members)
-      .filter(([, on]) => hosts[on]?.address === hosts[host]?.address && etcd[on]?.binDir === binDir)
-      .filter(([, on]) => name !== own.name || on !== host)
-      .map(([member]) => `${member} of ${name}`),
-  )[0]
 }

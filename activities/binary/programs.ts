@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { messageOf } from '../../dsl/text/text.ts'
 import { digestFunction } from '../host/files/shell-functions.ts'
 import { ActionError } from '../common/failure.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
@@ -17,15 +18,30 @@ export interface Program {
 /** The programs in a directory. `etcdutl` is missing in etcd 3.4. */
 export type Programs = Readonly<Partial<Record<ProgramName, Program>>>
 
+/** Returns the names in a directory of the worker's machine; `undefined` if it does not exist. Throws `ActionError`. */
+export function localNames(directory: string): Promise<readonly string[] | undefined> {
+  return readdir(directory).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : unreadable(directory, error),
+  )
+}
+
+export function unreadable(path: string, error: unknown): never {
+  throw new ActionError(`${path} on the worker's machine could not be read: ${messageOf(error)}.`, {
+    cause: error,
+  })
+}
+
 /** Returns the programs in a directory of the worker's machine; `undefined` if the directory does not exist. */
 export async function localPrograms(directory: string): Promise<Programs | undefined> {
-  const names = await readdir(directory).catch(() => undefined)
+  const names = await localNames(directory)
   if (!names) return undefined
   const present = programNames.filter((name) => names.includes(name))
   const programs = await Promise.all(
     present.map(async (name) => {
       const path = join(directory, name)
-      const [sha256, { size: sizeBytes }] = await Promise.all([digestOf(path), stat(path)])
+      const [sha256, { size: sizeBytes }] = await Promise.all([digestOf(path), stat(path)]).catch(
+        (error: unknown) => unreadable(path, error),
+      )
       return [name, { sha256, sizeBytes }] as const
     }),
   )

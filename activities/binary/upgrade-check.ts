@@ -8,6 +8,7 @@ import { clusterNamed } from '../common/look-up.ts'
 import { settingsCheck } from './check.ts'
 import { judgeUpgrade, type UpgradeMember } from './judge-upgrade.ts'
 import { hasOldLog } from './old-log.ts'
+import { sharingWarnings } from './shared-programs.ts'
 import { v2Content } from './v2-content.ts'
 
 /** A member in the order of a rolling change. */
@@ -78,7 +79,11 @@ export const upgradeCheck = defineAction({
     return {
       kind: verdict.kind,
       problems: [...verdict.problems],
-      warnings: [...verdict.warnings, ...checked.flatMap(({ ignored }) => ignored)],
+      warnings: [
+        ...verdict.warnings,
+        ...checked.flatMap(({ ignored }) => ignored),
+        ...sharingWarnings(context.inventory, cluster, version),
+      ],
       clusterVersion: `3.${minorOf(version)}.0`,
       storageVersion: minorOf(version) < 6 ? '' : `3.${minorOf(version)}.0`,
       staged: checked.every(({ staged }) => staged),
@@ -88,10 +93,15 @@ export const upgradeCheck = defineAction({
   },
 })
 
-/** Returns true if the cluster uses authentication. Asks its leader, because the inventory can have a user without that. */
-async function usesAuth(context: ActionContext, cluster: string, seen: Inspection): Promise<boolean> {
+/** Returns whether the cluster uses authentication. Asks its leader, because the inventory can have a user without that. */
+async function usesAuth(
+  context: ActionContext,
+  cluster: string,
+  seen: Inspection,
+): Promise<boolean | 'unknown'> {
   const host = seen.byName[seen.leader]?.host
-  return host !== undefined && context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
+  if (host === undefined || host === '') return 'unknown'
+  return context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
 }
 
 /** Returns the members in the order of a rolling change: followers by name, the leader last. */

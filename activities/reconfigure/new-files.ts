@@ -1,6 +1,7 @@
 import { createHash, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { localNames, unreadable } from '../binary/programs.ts'
 import { tlsFlags, type TlsUse, tlsUses } from './certificate-settings.ts'
 import { secrets } from '../redact/secrets.ts'
 
@@ -30,7 +31,7 @@ export async function newFiles(
   settings: ReadonlyMap<string, string>,
 ): Promise<NewFiles> {
   const place = join(directory, host)
-  const names = await readdir(place).catch(() => undefined)
+  const names = await localNames(place)
   if (!names || names.length === 0)
     return { files: [], problems: [`The directory ${place} with files for ${host} is missing or empty.`] }
   const wanted = tlsFlags.flatMap((flag) => {
@@ -53,7 +54,9 @@ export async function newFiles(
         `${join(place, name)} could replace ${paths.join(' or ')}: name the files after their settings, such as ${alike[0]?.flag}.`,
       )
     else {
-      const bytes = await readFile(join(place, name))
+      const bytes = await readFile(join(place, name)).catch((error: unknown) =>
+        unreadable(join(place, name), error),
+      )
       const sha256 = createHash('sha256').update(bytes).digest('hex')
       files.push({ from: join(place, name), to, flags: alike.map(({ flag }) => flag), sha256, bytes })
     }
