@@ -118,9 +118,14 @@ function cutsFor(
 const fillScript = `
 free=$(($(stat -f -c '%a * %S' /var/lib)))
 [ "$free" -eq 0 ] || fallocate -l "$free" "$1" 2>/dev/null || fallocate -l "$((free - free / 100))" "$1" || true
-cat /dev/zero >>"$1.rest" 2>/dev/null
-sync -f /var/lib
-[ "$(stat -f -c %a /var/lib)" -eq 0 ] || { stat -f /var/lib >&2; exit 1; }
+# A sync can free blocks that were reserved for the write.
+for _ in 1 2 3 4 5 6 7 8; do
+  dd if=/dev/zero bs=4096 status=none >>"$1.rest" 2>/dev/null
+  sync -f /var/lib
+  [ "$(stat -f -c %a /var/lib)" -ne 0 ] || exit 0
+done
+stat -f /var/lib >&2
+exit 1
 `
 
 const corruptScript = `set -e
