@@ -17,6 +17,9 @@ versions of etcd with their upgrades and downgrades, and all service managers. I
   --minutes N     start no test file after N minutes
   --seed S        seed of all random choices (default: that of the interrupted campaign, else a new one)
   --only PATTERN  run only test files whose path matches this regular expression, also finished ones
+
+The 300 generated clusters run in parts, such as --only 'odd.*#26-50'. With --only campaign/odd, QUORATE_ODD chooses
+cases by number or by their entries: QUORATE_ODD='7 20-30 mount-point,host-off,replace'.
 `
 
 /** Two test files run at a time on two processors, because they wait half of the time. */
@@ -51,8 +54,10 @@ async function main(options) {
     while (waiting.length > 0 && minutes() < options.minutes) {
       const part = waiting.shift()
       say(`[${++begun}/${chosen.length}, ${minutes().toFixed(0)} min] ${part} …`)
-      const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', part], {
-        ...{ say, environment },
+      const [path, cases] = part.split('#')
+      const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', path], {
+        say,
+        environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
       })
       campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
       // A repetition with another seed does not change the results of the interrupted campaign.
@@ -81,7 +86,17 @@ function partsOf(directory) {
     .toSorted(
       (left, right) => right.includes('campaign') - left.includes('campaign') || (left < right ? -1 : 1),
     )
+    .flatMap((path) => (path === odd.path && !process.env.QUORATE_ODD ? oddParts() : [path]))
 }
+
+/** The generated clusters take hours, so each part has some of them. `campaignSize` in test/odd/draw.ts is their number. */
+const odd = { path: 'test/campaign/odd.test.ts', cases: 300, each: 25 }
+
+const oddParts = () =>
+  Array.from(
+    { length: odd.cases / odd.each },
+    (_, at) => `${odd.path}#${at * odd.each + 1}-${(at + 1) * odd.each}`,
+  )
 
 function report({ seed, done }, parts, shown) {
   const rows = shown.map((part) => ({ part, ...done[part] }))

@@ -1,0 +1,130 @@
+import { createHash } from 'node:crypto'
+import type { Entry, Fault, Oddity, Procedure } from './entry.ts'
+import { faults } from './faults.ts'
+import { oddities } from './oddities.ts'
+import { procedures } from './procedures.ts'
+import { ordinarySetup, type Setup } from './setup.ts'
+
+export interface Case {
+  readonly oddities: readonly Oddity[]
+  readonly fault: Fault | undefined
+  /** Without one, the case only follows the advice of etcd-inspect. */
+  readonly procedure: Procedure | undefined
+  /** Chooses the member that is hit, and the step at which a run is terminated. */
+  readonly pick: number
+}
+
+/** The number of cases in a campaign. */
+export const campaignSize = 300
+
+export const entries: readonly Entry[] = [...oddities, ...faults, ...procedures]
+
+export const entriesOf = ({ oddities: some, fault, procedure }: Case): Entry[] => [
+  ...some,
+  ...[fault, procedure].filter((entry) => entry !== undefined),
+]
+
+export function setupOf(drawn: Case): Setup {
+  const setup = ordinarySetup()
+  for (const entry of entriesOf(drawn)) entry.shape?.(setup)
+  return setup
+}
+
+/** Returns false if entries of the case exclude each other. */
+export function isPossible(drawn: Case): boolean {
+  const all = entriesOf(drawn)
+  const decided = all.flatMap(({ name, decides = [] }) => [name, ...decides])
+  const setup = setupOf(drawn)
+  return new Set(decided).size === decided.length && all.every(({ fits }) => fits?.(setup) ?? true)
+}
+
+/** Returns true if a careful operator would get on with the run, so that a refusal is wrong. */
+export const mustEndWell = ({ fault, procedure }: Case): boolean =>
+  procedure !== undefined &&
+  (fault === undefined ? procedure.recovers !== true : (fault.curedBy ?? []).includes(procedure.name))
+
+/** Returns case `number` of a seed, from 1. The entries take turns as the one that a case must have. */
+export function drawCase(seed: number, number: number): Case {
+  const order = entries.map((entry) => ({ entry, rank: randomOf(`${seed} ${entry.name}`)(2 ** 32) }))
+  const due = order.toSorted((one, other) => one.rank - other.rank)[(number - 1) % entries.length]?.entry
+  const below = randomOf(`${seed} ${number}`)
+  const choose = <Item extends Entry>(list: readonly Item[]) =>
+    list.find((item) => item === due) ?? list[below(list.length)]
+  // Most runs are of use, because a refusal tries little of a set-up.
+  const wantsUse = below(4) > 0
+  const hasFault = faults.some((fault) => fault === due) || below(5) < 3
+  for (let tries = 0; tries < 10_000; tries++) {
+    const more = new Set(Array.from({ length: 1 + below(3) }, () => oddities[below(oddities.length)]))
+    const drawn = {
+      oddities: oddities.filter((oddity) => oddity === due || more.has(oddity)),
+      fault: hasFault ? choose(faults) : undefined,
+      procedure: choose(procedures),
+      pick: below(60),
+    }
+    const hasNoCure = drawn.fault !== undefined && drawn.fault.curedBy === undefined
+    const isWanted = !wantsUse || mustEndWell(drawn) || (hasNoCure && below(6) === 0) || tries > 500
+    if (isWanted && isPossible(drawn)) return drawn
+  }
+  throw new Error(`No case can have ${due?.name}: the other entries exclude it.`)
+}
+
+/** Returns a function that gives the same whole numbers below a limit for the same text. */
+function randomOf(text: string): (limit: number) => number {
+  let count = 0
+  return (limit) => createHash('sha256').update(`${text} ${count++}`).digest().readUInt32BE() % limit
+}
+
+/** Returns the text from which `caseNamed` makes the case again. */
+export const nameOf = (drawn: Case): string =>
+  [...entriesOf(drawn).map(({ name }) => name), `pick=${drawn.pick}`].join(',')
+
+export function caseNamed(text: string): Case {
+  const names = text.split(',')
+  const unknown = names.filter(
+    (name) => !/^pick=\d+$/.test(name) && !entries.some((one) => one.name === name),
+  )
+  if (unknown.length > 0)
+    throw new Error(
+      `No entry is named ${unknown.join(', ')}. There are: ${entries.map(({ name }) => name).join(', ')}.`,
+    )
+  const named = <Item extends Entry>(list: readonly Item[]) => list.filter(({ name }) => names.includes(name))
+  if (named(faults).length > 1 || named(procedures).length > 1)
+    throw new Error(`${text} has more than one fault or runbook.`)
+  const pick = Number(/pick=(\d+)/.exec(text)?.[1] ?? 0)
+  const drawn = { oddities: named(oddities), fault: named(faults)[0], procedure: named(procedures)[0], pick }
+  if (!isPossible(drawn)) throw new Error(`The entries of ${text} exclude each other.`)
+  return drawn
+}
+
+/** Returns the cases of a text such as `7 20-30 mount-point,host-off,replace`, each with its title. */
+export function selectCases(text: string, seed: number): { title: string; drawn: Case }[] {
+  return text
+    .trim()
+    .split(/\s+/)
+    .flatMap((word) => {
+      const [, first, last = first] = /^([1-9]\d{0,3})(?:-(\d{1,4}))?$/.exec(word) ?? []
+      if (first === undefined) return [{ title: 'named', drawn: caseNamed(word) }]
+      if (Number(last) < Number(first)) throw new Error(`The range ${word} is empty.`)
+      const numbers = Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at)
+      return numbers.map((number) => ({
+        title: `seed ${seed} case ${number}`,
+        drawn: drawCase(seed, number),
+      }))
+    })
+}
+
+/** Drops one entry after another while the case still fails, and returns what is left. */
+export async function shrinkCase(drawn: Case, fails: (smaller: Case) => Promise<boolean>): Promise<Case> {
+  let smallest = drawn
+  for (const entry of entriesOf(drawn)) {
+    const { oddities: some, fault, procedure, pick } = smallest
+    const smaller = {
+      oddities: some.filter((oddity) => oddity !== entry),
+      fault: fault === entry ? undefined : fault,
+      procedure: procedure === entry ? undefined : procedure,
+      pick,
+    }
+    if (isPossible(smaller) && (await fails(smaller))) smallest = smaller
+  }
+  return smallest
+}

@@ -1,0 +1,13 @@
+import { testOddClusters } from './suite.ts'
+
+/** A handful of the generated clusters. The campaign draws 300. */
+
+testOddClusters(
+  [
+    'mount-point,firewall-drops,chatty-login,move',
+    'own-disk,bastion,all-data-lost,recover',
+    'debian-package,two-peer-urls,data-owned-by-root,replace-in-place',
+    'one-machine,never-written,power-loss,restore-survivor',
+  ].join(' '),
+  1,
+)

@@ -1,0 +1,46 @@
+import { appendFileSync } from 'node:fs'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { describeOnHosts } from '../hosts/world.ts'
+import { type Case, nameOf, selectCases, shrinkCase } from './draw.ts'
+import { Operator } from './operator.ts'
+import { playCase } from './play.ts'
+
+const { QUORATE_ODD_LOG: log, QUORATE_ODD_SHRINK: shrinks } = process.env
+
+/**
+ * Registers a test for each case of a selection (see `selectCases`). A failed case is made smaller, unless
+ * QUORATE_ODD_SHRINK is 0. QUORATE_ODD_LOG names a file that gets one line for each case.
+ */
+export function testOddClusters(selection: string, seed: number): void {
+  describeOnHosts('odd clusters', () => {
+    let operator: Operator
+    beforeAll(async () => {
+      operator = await Operator.start()
+    })
+    afterAll(() => operator?.close())
+
+    for (const { title, drawn } of selectCases(selection, seed))
+      test(`${title}: ${nameOf(drawn)}`, async () => {
+        expect(await tryCase(operator, title, drawn)).toBe('')
+      }, 3_600_000)
+  })
+}
+
+/** Returns the report on a failure, or "". */
+async function tryCase(operator: Operator, title: string, drawn: Case): Promise<string> {
+  const { failure, story } = await playCase(operator, drawn)
+  const result = failure === undefined ? 'ok' : `FAILED ${failure.stage}`
+  const line = [result, title, nameOf(drawn), story.join(', '), failure?.message ?? ''].join(' | ')
+  if (log !== undefined) appendFileSync(log, `${line.replace(/\s+/g, ' ')}\n`)
+  if (failure === undefined) return ''
+  const fails = async (smaller: Case) => (await playCase(operator, smaller)).failure?.stage === failure.stage
+  return [
+    `${failure.stage}: ${failure.message}`,
+    `Before that: ${story.join(', ')}`,
+    `Again (${title}): ${commandOf(drawn)}`,
+    ...(shrinks === '0' ? [] : [`Smallest case: ${commandOf(await shrinkCase(drawn, fails))}`]),
+  ].join('\n')
+}
+
+const commandOf = (drawn: Case): string =>
+  `QUORATE_ODD=${nameOf(drawn)} npm run campaign -- --only campaign/odd`
