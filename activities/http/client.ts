@@ -13,6 +13,8 @@ export interface HttpRequest {
   readonly body?: string
   /** The request changes nothing. A plan sends only such requests, and only they follow redirects. */
   readonly reads: boolean
+  /** Only checks that the URL is valid and allowed. Nothing is sent, and the answer has the status 0. */
+  readonly unsent?: true
 }
 
 export interface HttpAnswer {
@@ -54,6 +56,7 @@ interface Sent {
 async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSignal): Promise<Sent> {
   const url = urlOf(asked.url)
   const addresses = await allowedAddressesOf(url, allowed)
+  if (asked.unsent) return { answer: { status: 0, body: '' } }
   // The addresses were checked, so the name must not be resolved again.
   const resolved: LookupFunction = (_name, { all }, done) => {
     const [{ address, family } = { address: '', family: 4 }] = addresses
@@ -67,7 +70,7 @@ async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSigna
   try {
     return await new Promise<Sent>((resolve, reject) => {
       const options = { method, headers: { ...headers, ...length }, signal, lookup: resolved, agent: false }
-      const request = open(url, options, (response) => void read(response).then(resolve, reject))
+      const request = open(url, options, (response) => void read(response, asked).then(resolve, reject))
       request.once('error', reject)
       request.once('socket', (socket) =>
         socket.once(url.protocol === 'https:' ? 'secureConnect' : 'connect', () => (connected = true)),
@@ -75,7 +78,7 @@ async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSigna
       request.end(body)
     })
   } catch (error) {
-    if (error instanceof ActionError || signal.aborted) throw error
+    if (error instanceof ActionError || error instanceof UnknownOutcomeError || signal.aborted) throw error
     const why = `${method} ${shown(url)} got no answer: ${messageOf(error) || errorCodeOf(error)}.`
     if (connected && !asked.reads)
       throw new UnknownOutcomeError(`${why} The server may have received the request.`)
@@ -116,7 +119,7 @@ async function allowedAddressesOf(url: URL, allowed: Allowed): Promise<readonly 
   )
 }
 
-async function read(response: IncomingMessage): Promise<Sent> {
+async function read(response: IncomingMessage, { reads }: HttpRequest): Promise<Sent> {
   const { statusCode: status = 0, headers } = response
   const chunks: Buffer[] = []
   let bytes = 0
@@ -124,7 +127,10 @@ async function read(response: IncomingMessage): Promise<Sent> {
     bytes += chunk.length
     if (bytes > longestBody) {
       response.destroy()
-      throw new ActionError('The answer is longer than 1 MiB.')
+      if (reads) throw new ActionError('The answer is longer than 1 MiB.')
+      throw new UnknownOutcomeError(
+        `The server answered ${status}, but the answer is longer than 1 MiB. It may have made the change.`,
+      )
     }
     chunks.push(chunk)
   }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { shellCommand } from '../host/ssh/quote.ts'
 import type { Command } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../redact/returned.ts'
-import { secretValue } from '../redact/secret-value.ts'
+import { requireSecret } from '../redact/secret-value.ts'
 import type { OwnCommand } from './command.ts'
 
 const line = z.union([
@@ -61,7 +61,7 @@ export async function withVariables({
 }): Promise<Command> {
   const argv = argvOf(run)
   const hidden = Object.entries(secrets).map(
-    async ([name, source]) => [name, await secretValue(source, `secret ${name}`)] as const,
+    async ([name, source]) => [name, await requireSecret(source, `secret ${name}`)] as const,
   )
   const variables = [...Object.entries(env), ...(await Promise.all(hidden))]
   if (variables.length === 0) return { argv, stdin }

@@ -73,7 +73,9 @@ export function resultOf({ host, exitCodes, read }: Omit<OwnCommand, 'command'>,
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }
   const message = `The command on ${host} ended with exit code ${code}.${saidBy(ended)}`
-  throw meaning === 'refused' ? new RefusedError(message) : new ActionError(message)
+  throw meaning === 'refused'
+    ? new RefusedError(message, { precondition: 'other-side-agrees' })
+    : new ActionError(message)
 }
 
 const saidBy = ({ stdout, stderr }: Ended): string => {

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../action/action.ts'
 import { runChanging, runLook, runReading } from './command.ts'
 import { commandFrom, commandInput } from './command-input.ts'
+import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
 const longMs = 600_000
 
@@ -43,6 +44,7 @@ export const hostRunChange = defineAction({
   oneChange: true,
   example: { host: 'host-1', run: ['systemctl', 'reload', 'nginx.service'] },
   timeoutMs: longMs,
+  preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   probe: async ({ unless: run, ...asked }, context) =>
     run === undefined ? undefined : runLook(await commandFrom({ ...asked, run }), context),
   run: async (asked, context) => runChanging(await commandFrom(asked), context),
@@ -64,6 +66,7 @@ export const hostRunDisrupt = defineAction({
   oneChange: true,
   example: { cluster: 'demo', host: 'host-1', run: ['systemctl', 'restart', 'containerd.service'] },
   timeoutMs: longMs,
+  preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   disrupts: ({ cluster, host }) => ({ cluster, host }),
   probe: async ({ unless: run, ...asked }, context) =>
     run === undefined ? undefined : runLook(await commandFrom({ ...asked, run }), context),

@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { httpRequestChange, httpRequestRead } from './http-request.ts'
+import { requirePreconditions } from '../action/preconditions.ts'
 import { allowedAddresses } from '../http/allowed.ts'
 import { createHttp } from '../http/client.ts'
 
@@ -74,7 +75,16 @@ test.each<[name: string, of: () => Promise<unknown>, error: string, message: Reg
   ['a change that the server refuses', () => change('/404'), 'RefusedError', /answered 404/],
   ['a change that the server may have made', () => change('/502'), 'UnknownOutcomeError', /answered 502/],
   ['a change without an answer', () => change('/hang-up'), 'UnknownOutcomeError', /may have received/],
-  ['a change that redirects', () => change('/moved'), 'ActionError', /answered 302/],
+  ['a change that redirects', () => change('/moved'), 'UnknownOutcomeError', /answered 302/],
+  ['a change that points to its result', () => change('/303'), 'UnknownOutcomeError', /answered 303/],
+  ['a change that belongs elsewhere', () => change('/307'), 'ActionError', /answered 307/],
+  [
+    'a change with another success',
+    () => change('/200', { statuses: [201] }),
+    'UnknownOutcomeError',
+    /add it to statuses/,
+  ],
+  ['a change with a long answer', () => change('/long'), 'UnknownOutcomeError', /answered 200, but .* 1 MiB/],
   ['redirects without end', () => read('/round'), 'ActionError', /redirects more than 5 times/],
   ['a long answer', () => read('/long'), 'ActionError', /longer than 1 MiB/],
   [
@@ -98,6 +108,18 @@ test.each<[name: string, of: () => Promise<unknown>, error: string, message: Reg
   ],
 ])('reports %s', async (_name, of, name, message) => {
   await expect(of()).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
+})
+
+test.each<[name: string, input: object, precondition: string]>([
+  ['an address that is not allowed', { url: 'http://127.0.0.2/' }, 'address-allowed'],
+  ['an invalid URL', { url: 'nowhere' }, 'address-allowed'],
+  ['a missing secret', { secretHeaders: { a: 'env:QUORATE_TEST_UNSET' } }, 'secrets-readable'],
+  ['a wrong type', { returns: { json: 'intger' } }, 'returns-valid'],
+])('a change with %s is refused before anything is sent', async (_name, input, precondition) => {
+  const before = seen.length
+  const prepared = httpRequestChange.prepare({ url: base(), ...input })
+  await expect(requirePreconditions(prepared, context as never)).rejects.toMatchObject({ precondition })
+  expect(seen).toHaveLength(before)
 })
 
 test('a status can be expected', async () => {

@@ -4,8 +4,9 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import type { HttpAnswer } from '../http/client.ts'
 import { readReturned, returnsInput } from '../redact/returned.ts'
-import { secretValue } from '../redact/secret-value.ts'
+import { requireSecret } from '../redact/secret-value.ts'
 import { redactedEnd } from '../redact/secrets.ts'
+import { addressAllowed, headerSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
 const header = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/)
 
@@ -16,7 +17,7 @@ const shared = {
     .record(header, z.string().regex(/^(env|file):.+/))
     .optional()
     .describe(
-      'Headers with secrets: references (env:NAME or file:PATH) that the worker reads, such as { authorization: env:ALERTS_AUTH }',
+      'Headers with secrets: references (env:NAME or file:PATH) that the worker reads, such as env:ALERTS_AUTH for the header authorization',
     ),
   json: z.unknown().optional().describe('A body that is sent as JSON'),
   body: z.string().optional().describe('A body that is sent as it is'),
@@ -59,7 +60,7 @@ export const httpRequestRead = defineAction({
 export const httpRequestChange = defineAction({
   name: 'http.request.change',
   title: 'change something through a web service',
-  doc: 'Sends an HTTP request that changes something from the worker. It is sent once and follows no redirects. If the server may have received it and did not answer, the run waits for a person. A plan shows the request and does not send it. QUORATE_HTTP limits the addresses.',
+  doc: 'Sends an HTTP request that changes something from the worker. It is sent once and follows no redirects. If the answer leaves open whether the server made the change, or if there is none, the run waits for a person. A plan shows the request and does not send it. QUORATE_HTTP limits the addresses.',
   effect: 'change',
   subject: ['url'],
   input: changeSchema,
@@ -71,6 +72,7 @@ export const httpRequestChange = defineAction({
     json: { comment: 'rolling restart' },
     returns: { json: { silenceID: 'string' } },
   },
+  preconditions: [addressAllowed, headerSecretsReadable, returnsValid, otherSideAgrees],
   run: (asked, context) => send(asked, context, false),
 })
 
@@ -82,7 +84,7 @@ async function send(
   const { method, url, headers = {}, secretHeaders = {}, json, body, statuses, returns } = asked
   const hidden = await Promise.all(
     Object.entries(secretHeaders).map(
-      async ([name, source]) => [name, await secretValue(source, `header ${name}`)] as const,
+      async ([name, source]) => [name, await requireSecret(source, `header ${name}`)] as const,
     ),
   )
   const answer = await context.http({
@@ -109,10 +111,18 @@ async function send(
   }
 }
 
-/** A server that answers 4xx to a change did nothing, and a retry cannot help. After 5xx it may have done it. */
+/**
+ * A server that answers 4xx to a change did nothing, and a retry cannot help. With 307 and 308 it asks for the same
+ * request at another address. After any other status it may have made the change: 303 usually points to the result.
+ */
 function unexpected(host: string, { status, body }: HttpAnswer, reads: boolean): Error {
   const said = redactedEnd(body, 500)
   const message = `${host} answered ${status}${said === '' ? '.' : `: ${said}`}`
-  if (reads || status < 400 || [425, 429].includes(status)) return new ActionError(message)
-  return status >= 500 || status === 408 ? new UnknownOutcomeError(message) : new RefusedError(message)
+  if (reads || [307, 308, 425, 429].includes(status)) return new ActionError(message)
+  if (status < 400)
+    return new UnknownOutcomeError(
+      `${message} It may have made the change. If ${status} means success, add it to statuses.`,
+    )
+  if (status >= 500 || status === 408) return new UnknownOutcomeError(message)
+  return new RefusedError(message, { precondition: 'other-side-agrees' })
 }

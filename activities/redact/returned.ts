@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { conformed, schemaOfReturns, WrongResult } from '../../dsl/program/returned.ts'
 import type { Json } from '../../dsl/text/json.ts'
 import { asJson } from '../common/as-json.ts'
-import { InputError } from '../common/failure.ts'
+import { RefusedError } from '../common/failure.ts'
 import { redactedEnd } from './secrets.ts'
 
 /** The input `returns` of actions with `typedByStep`. */
@@ -11,13 +11,21 @@ export const returnsInput = z
   .meta({ literal: 'Write the type itself.' })
   .default('text')
 
+export type Returns = z.output<typeof returnsInput>
+
+/** Returns the reason why `returns` is not a type, or `undefined`. */
+export function whyNoType(returns: Returns): string | undefined {
+  const schema = typeof returns === 'string' ? undefined : schemaOfReturns({ json: asJson(returns.json) })
+  return typeof schema === 'string' ? schema : undefined
+}
+
 /** Reads a result in its declared type. Throws `WrongResult`. */
-export function readReturned(returns: z.output<typeof returnsInput>, output: string): Json {
+export function readReturned(returns: Returns, output: string): Json {
   const text = output.replace(/\r?\n$/, '')
   if (returns === 'text') return text
   if (returns === 'lines') return text === '' ? [] : text.split(/\r?\n/)
   const schema = schemaOfReturns({ json: asJson(returns.json) })
-  if (typeof schema === 'string') throw new InputError(schema)
+  if (typeof schema === 'string') throw new RefusedError(schema, { precondition: 'returns-valid' })
   return conformed(parsedJson(text), schema)
 }
 

@@ -128,6 +128,7 @@ describe('text that looks like a secret', () => {
     ['a header', 'Authorization: Bearer abc.def', 'Authorization: ‹redacted authorization›'],
     ['a header in JSON', '{"authorization":"Basic YTpi"}', '{"authorization":"‹redacted authorization›"}'],
     ['a setting', 'ETCD_ROOT_PASSWORD=abc NAME=x', 'ETCD_ROOT_PASSWORD=‹redacted password› NAME=x'],
+    ['a key as a setting', 'privateKey: abc', 'privateKey: ‹redacted password›'],
     ['a quoted setting', `password: "a b" next`, `password: ‹redacted password› next`],
     ['a URL', 'postgres://u:hunter2@db/x', 'postgres://u:‹redacted password›@db/x'],
     ["a login of HAProxy's statistics", 'stats auth admin:hunter2', 'stats auth admin:‹redacted password›'],
@@ -147,6 +148,7 @@ describe('text that looks like a secret', () => {
     'ETCD_AUTH_TOKEN=simple ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster',
     'http://10.0.0.1:2379 ssh://root@h1 https://a:2379,https://b:2379',
     'The password of root is wrong.',
+    'Cannot parse privateKey: Unsupported key format',
   ])('%s is not redacted', (text) => {
     expect(secrets.text(text)).toBe(text)
   })

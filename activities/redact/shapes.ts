@@ -13,6 +13,8 @@ export const marker = (name: string): string => `‹redacted ${name}›`
 const literal = String.raw`(?!\\?["']?(?:env:|file:|[$%\x60‹<])|\\[nrt\\])`
 const quoted = String.raw`"(?:[^"\\\n]|\\.)+"|'[^'\n]+'|\\"(?:(?!\\")[^\n])+\\"|[^\s"'\x60,;&|(){}\[\]\\]+`
 const secretName = String.raw`(?:password|passwd|passphrase|secret[_-]?key|client[_-]?secret|api[_-]?key|access[_-]?token|private[_-]?key)`
+/** ssh2 puts the reason after these words, never the key. Source: ssh2, `Client.connect` in lib/client.js. */
+const notSsh2 = String.raw`(?!(?<=Cannot parse )privateKey: )`
 
 const shapes: readonly Shape[] = [
   {
@@ -33,7 +35,10 @@ const shapes: readonly Shape[] = [
     put: `$1${marker('password')}$2`,
   },
   {
-    pattern: new RegExp(String.raw`(${secretName}\\?["']?\s{0,3}[=:]\s{0,3})${literal}(?:${quoted})`, 'gi'),
+    pattern: new RegExp(
+      String.raw`${notSsh2}(${secretName}\\?["']?\s{0,3}[=:]\s{0,3})${literal}(?:${quoted})`,
+      'gi',
+    ),
     put: `$1${marker('password')}`,
   },
   {

@@ -3,6 +3,7 @@ import { renameSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
+import { secrets } from '../../activities/redact/secrets.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { until } from '../support/world.ts'
@@ -123,6 +124,7 @@ test('with access control that the inventory lacks, the quorum is unknown', asyn
     await until('all to ask for a login', async () => (await inspect()).quorumLives !== 'yes')
     const seen = await inspect()
     expect(seen).toMatchObject({ quorumLives: 'unknown', quorumWhy: expect.stringMatching(/`auth`/) })
+    expect(secrets.text(seen.quorumWhy)).toBe(seen.quorumWhy)
     await expect(at.act('service.stop', { host: 'h1' }, { quorum: 'lost' })).rejects.toMatchObject(
       refusal('living', /demo/),
     )

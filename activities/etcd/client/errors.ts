@@ -215,7 +215,7 @@ const sentences = {
   permissionDenied:
     'The user needs the root role for this. If the cluster has no `auth` in the inventory, the user is the one that the client certificate names.',
   notAuthenticated:
-    'The cluster needs a user and a password: name them under `auth` of the cluster in the inventory.',
+    'The cluster needs a user and a password. Name them under `auth` of the cluster in the inventory.',
   wrongPassword: 'The user or the password is wrong: correct `auth` of the cluster in the inventory.',
   tokenInvalid: 'The authentication token is no longer valid. Retry.',
   certificateExpired:

@@ -182,7 +182,8 @@ export function refusalsOfPause(seen: Inspection, { member, outage }: Pause['pau
 
 function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
-    const looked = await inspectWithData(context, cluster)
+    // A removal cannot be undone.
+    const looked = await inspectWithData(context, cluster, [], 'fresh')
     const { seen } = looked
     const member = memberMeant(seen.members, removes.member, removes.id)?.name
     const source = clusterNamed(context.inventory, cluster)

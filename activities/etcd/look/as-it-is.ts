@@ -6,7 +6,7 @@ import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
-import { recentHashes } from './recent-hashes.ts'
+import { freshHashes, recentHashes } from './recent-hashes.ts'
 
 /**
  * Inspects a cluster while its membership changes. Asks each member on the host that its peer URL names, because the
@@ -56,11 +56,15 @@ export interface DataSeen {
   readonly held: HashVerdict
 }
 
-/** Inspects a cluster and compares the data of its voters. Inspects it again if the comparison took long. */
+/**
+ * Inspects a cluster and compares the data of its voters. Inspects it again if the comparison took long. With
+ * `fresh`, it does not rely on a recent comparison.
+ */
 export async function inspectWithData(
   context: ActionContext,
   name: string,
   tolerate: readonly AlarmKind[] = [],
+  hashes: 'recent' | 'fresh' = 'recent',
 ): Promise<DataSeen> {
   const look = () => inspectAsItIs(context, name, tolerate)
   const seen = await look()
@@ -68,7 +72,7 @@ export async function inspectWithData(
   const voters = seen.members
     .filter(({ id, reachable, isLearner, stray }) => id !== '' && reachable && !isLearner && !stray)
     .map(({ name: member, host, id }) => ({ member, host, id }))
-  const held = await recentHashes(context, name, voters)
+  const held = await (hashes === 'fresh' ? freshHashes : recentHashes)(context, name, voters)
   return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }
 }
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
-import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
+import { type EtcdProcesses, eventually, startEtcd } from '../../../test/support/etcd-processes.ts'
 import type { ActionContext } from '../../action/action.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { createEtcdPool } from '../client/pool.ts'
@@ -80,6 +80,28 @@ test('a guard forgets equal hashes once an inspection has found different ones',
   expect(await step()).toMatchObject({ differing: ['b'] })
   expect(await guard()).toBe('different')
 })
+
+test('a removal never relies on an earlier comparison', async () => {
+  await step()
+  wrongHost = 'b'
+  expect((await inspectWithData(contextOf('one'), 'test', [], 'fresh')).held.outcome).toBe('different')
+})
+
+test('a guard compares again after somebody else has defragmented a member', async () => {
+  await step()
+  await pool.cluster(etcd.inventory).endpoint('b').defragment()
+  wrongHost = 'b'
+  expect(await guard()).toBe('different')
+})
+
+test('a guard compares again after somebody else has restarted a member', async () => {
+  await step()
+  await etcd.stop('b')
+  etcd.start('b')
+  await eventually(() => pool.cluster(etcd.inventory).endpoint('b').readThroughQuorum())
+  wrongHost = 'b'
+  expect(await guard()).toBe('different')
+}, 30_000)
 
 test('a guard compares again when a voter has gone', async () => {
   await step()
