@@ -2,6 +2,7 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
+import { catalogue } from '../activities/catalogue.ts'
 import { openBundle } from '../audit/verify/bundle-read.ts'
 import { removeRuns } from '../audit/verify/retention.ts'
 import { seal } from '../audit/verify/seal.ts'
@@ -9,10 +10,15 @@ import { openSealKey } from '../audit/verify/seal-key.ts'
 import { openSqliteStore } from '../audit/record/sqlite.ts'
 import { verify } from '../audit/verify/verify.ts'
 import { openChatStore } from '../chatops/core/store.ts'
+import { loadOwn } from '../worker/own-actions.ts'
+import { startLabActions } from './support/lab-actions.ts'
 import { all, record } from './support/record.ts'
 import { openFile } from './support/sqlite-file.ts'
 
-/** The files in `released/` were written by the released version 004bc7e. This version must read and extend them. */
+/**
+ * The files in `released/` were written by the released version 004bc7e, and those in `635f835/` by that version. This
+ * version must read and extend them.
+ */
 
 let directory: string
 const file = (name: string): string => join(directory, name)
@@ -77,4 +83,29 @@ test('a chat store contains its people, events and messages', () => {
   expect(matrix.open()).toEqual([])
   close()
   expect(existsSync(file('chat.db'))).toBe(true)
+})
+
+test('own actions and a kind can be loaded', async () => {
+  const { actions, kinds, problems } = await loadOwn([file('635f835/actions')], catalogue)
+  expect(problems).toEqual([])
+  expect([actions.length, kinds.length]).toEqual([3, 1])
+})
+
+test('a backup is found and verified', async () => {
+  const backup = `\n    backup: { host: h1, directory: ${file('635f835/backup')} }`
+  const actions = await startLabActions({
+    members: 1,
+    spares: 0,
+    inventory: (text) => text.replace(/^ {2}demo:.*$/m, (line) => `${line}${backup}`),
+  })
+  try {
+    const { backups } = await actions.act('backup.list')
+    expect(backups).toMatchObject([{ revision: 2, keys: 5 }])
+    expect(await actions.act('snapshot.verify', { host: 'h1', path: backups[0].path })).toMatchObject({
+      ok: true,
+      revision: 2,
+    })
+  } finally {
+    await actions.close()
+  }
 })

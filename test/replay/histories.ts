@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { always, approve, assert, call, forEach, gate, group, manual, notify, parallel, program, rescuedBy, set, template, undoneBy, uses, wait } from './build.ts'
 import { historyFromJson } from './history-json.ts'
 import { failing, oneMember, type TemporalWorld, untilStatus, untilWaiting } from './temporal-world.ts'
@@ -348,11 +349,12 @@ export interface Recorded {
   readonly history: unknown
 }
 
-/** Returns all histories in `histories/`, those of older versions too. */
+/** Returns all histories in `histories/`, those of older versions too. The packed ones are runs of the library on real etcd, named by their commit. */
 export function recordedHistories(): readonly Recorded[] {
-  const files = readdirSync(directory).filter((name) => name.endsWith('.json'))
+  const files = readdirSync(directory).filter((name) => /\.json(\.gz)?$/.test(name))
   return files.toSorted().map((file) => {
-    const { workflowId, history }: { workflowId: string; history: unknown } = JSON.parse(readFileSync(join(directory, file), 'utf8'))
+    const stored = readFileSync(join(directory, file))
+    const { workflowId, history }: { workflowId: string; history: unknown } = JSON.parse(String(file.endsWith('.gz') ? gunzipSync(stored) : stored))
     return { file, workflowId, history: historyFromJson(history) }
   })
 }
