@@ -124,7 +124,7 @@ async function withThirdAt<Value>(host: string, use: () => Promise<Value>): Prom
 test.each(['firewall.ports', 'hosts.file', 'haproxy.backends', 'kube.apiserver', 'prometheus.targets'])(
   '%s does nothing if the inventory names no file',
   async (action) => {
-    expect(await act(action)).toEqual({ changed: false, hosts: [] })
+    expect(await act(action)).toEqual({ changed: false, notConfigured: true, hosts: [] })
   },
 )
 

@@ -18,10 +18,7 @@ export interface Edit extends Omit<Replacement, 'text' | 'former'> {
 export async function editHostFile(context: ActionContext, asked: Edit): Promise<ChangeOnHost> {
   const { host, path, create = false } = asked
   const { text, unloaded } = await readHostFile(context.host(host), asked)
-  if (text === undefined && !create)
-    throw new ActionError(
-      `There is no ${path} on ${host}: correct or remove it in the inventory, under \`after\`.`,
-    )
+  if (text === undefined && !create) throw new ActionError(missingFile(host, path))
   const edited = asked.edit(text ?? '')
   if (!edited.ok)
     throw new ActionError(
@@ -33,3 +30,6 @@ export async function editHostFile(context: ActionContext, asked: Edit): Promise
     changed || !unloaded ? '' : 'The file was loaded, because an earlier try had not finished that.'
   return { host, path, changed, note }
 }
+
+export const missingFile = (host: string, path: string): string =>
+  `There is no ${path} on ${host}: correct or remove it in the inventory, under \`after\`.`

@@ -3,13 +3,21 @@ import { z } from 'zod'
 import { isLoopback } from '../../dsl/text/address.ts'
 import type { AfterSteps, Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { ActionError, InputError, UnknownOutcomeError } from '../common/failure.ts'
+import { ActionError, UnknownOutcomeError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { editHostFile } from './edit.ts'
 import { readHostFile } from './host-file.ts'
 import { reachedMembers } from './members.ts'
 import { noRules, portRules } from './nftables.ts'
-import { afterChange, type ChangeOnHost, forEachOf, outcome } from './outcome.ts'
+import {
+  afterChange,
+  type ChangeOnHost,
+  ErrorForAllHosts,
+  forEachOf,
+  notConfigured,
+  outcome,
+} from './outcome.ts'
+import { oneCluster } from './preconditions.ts'
 import { sourcesOf } from './sources.ts'
 import { addressesSeenFrom } from '../host/look/resolve.ts'
 
@@ -27,10 +35,11 @@ export const firewallPorts = defineAction({
     also: z.array(z.string()).default([]).describe('More addresses of peers, while they get new ones'),
   }),
   timeoutMs: 300_000,
+  preconditions: [oneCluster(({ after }) => after.firewall !== undefined)],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const { firewall } = cluster.after
-    if (firewall === undefined) return outcome([])
+    if (firewall === undefined) return notConfigured
     const seats = asked.planned ? plannedSeats(cluster) : await seatsNow(cluster, context)
     const peers = [...seats.peers, ...asked.also].filter((peer) => !isLoopback(peer))
     const sources = await sourcesOf(cluster, peers, context)
@@ -93,8 +102,7 @@ async function ruleHost(job: Job, host: string, serves: boolean): Promise<Change
   if (!open || (await reaches(layout.address, layout.clientPort))) return change
   const before = former.text ?? noRules(cluster.name)
   await editHostFile(context, { ...place, edit: () => ({ ok: true, text: before }) })
-  // An InputError stops `forEachOf`, so no other host gets these rules.
-  throw new InputError(
+  throw new ErrorForAllHosts(
     `The new rules blocked this worker from the client port ${layout.clientPort} of ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
   )
 }

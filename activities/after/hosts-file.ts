@@ -4,7 +4,8 @@ import { clusterNamed } from '../common/look-up.ts'
 import { editHostFile } from './edit.ts'
 import { shadowed, withHosts } from './hosts-block.ts'
 import { reachedMembers } from './members.ts'
-import { afterChange, forEachOf, outcome } from './outcome.ts'
+import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
+import { fileReplaceable, oneCluster } from './preconditions.ts'
 
 export const hostsFile = defineAction({
   name: 'hosts.file',
@@ -12,9 +13,13 @@ export const hostsFile = defineAction({
   doc: 'Updates the hosts files in the inventory under after.hostsFile: a marked block has the names and addresses of the present members. Leaves out members that are reached by a name, because another service resolves that name. Does not change the rest of the file, and keeps the former file beside it. Does nothing if the block is right, or if the inventory names no file.',
   ...afterChange,
   timeoutMs: 120_000,
+  preconditions: [
+    oneCluster(({ after }) => after.hostsFile.length > 0),
+    fileReplaceable(({ after }) => after.hostsFile.map((file) => ({ ...file, create: true }))),
+  ],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    if (cluster.after.hostsFile.length === 0) return outcome([])
+    if (cluster.after.hostsFile.length === 0) return notConfigured
     const members = (await reachedMembers(cluster, context)).filter(
       ({ name, address }) => name !== '' && isIP(address) !== 0,
     )

@@ -18,7 +18,8 @@ import { apiServersOn, type ApiServer } from './apiserver-process.ts'
 import { editHostFile } from './edit.ts'
 import { markLoaded, readHostFile } from './host-file.ts'
 import { reachedMembers, type ReachedMember, serving } from './members.ts'
-import { afterChange, type ChangeOnHost, outcome } from './outcome.ts'
+import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
+import { oneCluster } from './preconditions.ts'
 
 export const kubeApiserver = defineAction({
   name: 'kube.apiserver',
@@ -26,10 +27,12 @@ export const kubeApiserver = defineAction({
   doc: "Updates the API servers in the inventory under after.kubeApiserver: sets --etcd-servers to the present voting members in static pod manifests, systemd units or environment files. Restarts each API server with the inventory's command; a kubelet restarts those in manifests by itself. Restarts the kubelet if it does not. Changes one API server after another, and waits until it accepts connections with the new servers. An API server that only uses the member on its own host does not change while that member exists. Does not change the rest of the file, and keeps the former file beside it. On hosts with static pods, an API server with its manifest beside that of etcd needs no entry in the inventory. Skips hosts under leftOut. Does nothing if file and process are right, or if there is no API server.",
   ...afterChange,
   timeoutMs: 30 * 60_000,
+  preconditions: [oneCluster(({ after }) => after.kubeApiserver.length > 0)],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    const files = [...cluster.after.kubeApiserver, ...(await besideStaticPods(cluster, context))]
-    if (files.length === 0) return outcome([])
+    const { found, silent } = await besideStaticPods(cluster, context)
+    const files = [...cluster.after.kubeApiserver, ...found]
+    if (files.length === 0) return silent.length === 0 ? notConfigured : outcome([...silent])
     const members = serving(await reachedMembers(cluster, context))
     if (members.length === 0)
       throw new ActionError(`${cluster.name} has no voting member for the API servers.`)
@@ -43,7 +46,7 @@ export const kubeApiserver = defineAction({
           : await pointApiServer({ cluster, file, members, context }),
       )
     }
-    return outcome(done)
+    return outcome([...done, ...silent])
   },
 })
 
@@ -51,24 +54,41 @@ const leftOutNote =
   'The cluster continued without this host. etcd-fence-returned updates its API server when it is back.'
 
 /**
- * Returns the API servers of kubeadm's control planes that the inventory does not name. Skips hosts that do not answer,
- * because they may be gone.
+ * Returns the API servers of kubeadm's control planes that the inventory does not name. Hosts that do not answer are
+ * only reported, because they may be gone.
  */
 async function besideStaticPods(
   { etcd, after, leftOut = [] }: Cluster,
   context: ActionContext,
-): Promise<AfterSteps['kubeApiserver']> {
-  const found = await Promise.all(
+): Promise<{ readonly found: AfterSteps['kubeApiserver']; readonly silent: readonly ChangeOnHost[] }> {
+  const asked = await Promise.all(
     Object.entries(etcd).map(async ([host, { service }]) => {
       const isNamed = after.kubeApiserver.some((file) => file.host === host)
       if (service.manager !== 'static-pod' || isNamed || leftOut.includes(host)) return []
       const usual = join(dirname(service.manifest), 'kube-apiserver.yaml')
-      const found = await attempt(() => findManifest(context, host, usual))
-      const path = 'value' in found ? found.value : ''
-      return path === '' ? [] : [{ host, kind: 'manifest' as const, path }]
+      return [{ host, usual, ...(await attempt(() => findManifest(context, host, usual))) }]
     }),
   )
-  return found.flat()
+  const hosts = asked.flat()
+  return {
+    found: hosts.flatMap((one) =>
+      'value' in one && one.value !== ''
+        ? [{ host: one.host, kind: 'manifest' as const, path: one.value }]
+        : [],
+    ),
+    silent: hosts.flatMap((one) =>
+      'why' in one
+        ? [
+            {
+              host: one.host,
+              path: one.usual,
+              changed: false,
+              note: `It is unknown whether an API server runs there: ${one.why}`,
+            },
+          ]
+        : [],
+    ),
+  }
 }
 
 /**

@@ -1,9 +1,9 @@
 import { isLoopback } from '../../dsl/text/address.ts'
-import { clientUrl, type Cluster, peerUrl } from '../../dsl/inventory/inventory.ts'
+import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import type { EtcdMember, Membership } from '../etcd/client/answers.ts'
 import { RefusedError } from '../common/failure.ts'
-import { everyMembership, quorumMembership } from '../etcd/client/membership.ts'
+import { everyMembership, hostOfPeer, quorumMembership } from '../etcd/client/membership.ts'
 
 /** A present member and the addresses by which others reach it. */
 export interface ReachedMember {
@@ -45,9 +45,8 @@ export function serving(members: readonly ReachedMember[]): readonly ReachedMemb
 
 /** Returns the answer from this cluster. Ignores answers from another cluster, such as one that uses a spare. Pure. */
 export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]): Membership {
-  const known = new Set(Object.values(cluster.etcd).map(peerUrl))
   const own = answers.filter(({ members }) =>
-    members.some(({ peerUrls }) => peerUrls.some((url) => known.has(url))),
+    members.some((member) => hostOfPeer(cluster, member) !== undefined),
   )
   const ids = new Set(own.map(({ clusterId }) => clusterId))
   const [first] = own
@@ -57,13 +56,15 @@ export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]):
     first === undefined
       ? `The hosts of ${cluster.name} belong to another cluster (${seen}): none of its peer URLs is in the inventory. Correct the inventory.`
       : `The hosts of ${cluster.name} belong to several clusters (${[...ids].join(', ')}). Find out which is the right one, and correct the inventory.`,
+    { precondition: 'one-cluster' },
   )
 }
 
 /** Returns the addresses of a member: those of its host in the inventory, else those that it advertises. Pure. */
 export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
   const { name, id, isLearner, peerUrls } = member
-  const [host, layout] = Object.entries(cluster.etcd).find(([, at]) => peerUrls.includes(peerUrl(at))) ?? []
+  const host = hostOfPeer(cluster, member)
+  const layout = cluster.etcd[host ?? '']
   const peerAddresses = [...new Set(peerUrls.map(hostnameOf))]
   const common = { name, id, isLearner, peerAddresses }
   if (host !== undefined && layout !== undefined) {

@@ -14,6 +14,9 @@ const changeOnHost = z.strictObject({
 
 export const afterOutput = z.strictObject({
   changed: z.boolean().describe('At least one file was changed'),
+  notConfigured: z
+    .boolean()
+    .describe('The inventory has nothing for this action, so the step is shown as not needed'),
   hosts: z.array(changeOnHost).describe('The files in the inventory, in the same order'),
 })
 
@@ -29,12 +32,17 @@ export const afterChange = {
 export type ChangeOnHost = z.output<typeof changeOnHost>
 
 export function outcome(hosts: ChangeOnHost[]): z.output<typeof afterOutput> {
-  return { changed: hosts.some(({ changed }) => changed), hosts }
+  return { changed: hosts.some(({ changed }) => changed), notConfigured: false, hosts }
 }
+
+export const notConfigured: z.output<typeof afterOutput> = { changed: false, notConfigured: true, hosts: [] }
+
+/** A failure that the same change would cause on the other hosts too. */
+export class ErrorForAllHosts extends ActionError {}
 
 /**
  * Does something for each item, one after another. An expected error does not stop the others: all such errors are thrown
- * together at the end. `InputError` and unexpected errors stop it at once.
+ * together at the end. `ErrorForAllHosts` and unexpected errors stop it at once.
  */
 export async function forEachOf<Item>(
   items: readonly Item[],
@@ -46,7 +54,7 @@ export async function forEachOf<Item>(
     try {
       done.push(await work(item))
     } catch (error) {
-      if (!isHostFailure(error)) throw error
+      if (!isHostFailure(error) || error instanceof ErrorForAllHosts) throw error
       failures.push(error)
     }
   }

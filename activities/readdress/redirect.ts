@@ -5,6 +5,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
+import { hasPrograms } from './has-programs.ts'
 import { type Redirected, redirectRules } from './redirect-rules.ts'
 import { routeTo } from './route-to.ts'
 
@@ -35,6 +36,7 @@ export const redirect = defineAction({
   title: 'redirect the former addresses of its peers',
   doc: 'Redirects connections from a host to the former peer addresses of other members to their new ones, with a table of its own in nftables and a route for each address. The members then find each other, although their data has the former addresses. A reboot of the host ends this; a retry of the step repeats it.',
   ...shared,
+  preconditions: [hasPrograms('ip', 'nft')],
   run: (asked, context) => change(context, asked, 'begin'),
 })
 

@@ -1,11 +1,13 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
-import { defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
+import { no } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { signScript } from '../etcd/config/pod-certificates.ts'
 import { settingsAsWritten } from '../etcd/config/settings-on-host.ts'
+import { checkHostNeeds } from '../host/look/host-needs.ts'
 import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
 
 export const certificatesSign = defineAction({
@@ -23,13 +25,26 @@ export const certificatesSign = defineAction({
   output: z.strictObject({ directory: z.string().describe('The directory of the certificates') }),
   example: { cluster: 'demo', host: 'host-1', address: '10.1.0.1', former: '10.0.0.1' },
   timeoutMs: 120_000,
+  preconditions: [
+    {
+      name: 'has-certificate',
+      requires: 'etcd on the host has a certificate, in a directory that can be written.',
+      inputs: ['cluster', 'host'],
+      check: async (asked, context) => {
+        const directory = await certificateDirectory(asked, context)
+        if (directory === undefined) return no(noCertificate(asked.host))
+        return checkHostNeeds(context.host(asked.host), {
+          programs: ['base64', 'tar'],
+          writable: [directory],
+        })
+      },
+    },
+  ],
   run: async ({ cluster, host, address, former }, context) => {
     const remote = context.host(host)
-    const written = await settingsAsWritten(remote, layoutOn(clusterNamed(context.inventory, cluster), host))
-    const file = written?.get('cert-file')
-    if (file === undefined)
-      throw new RefusedError(`etcd on ${host} has no certificate, so there is nothing to make anew.`)
-    const directory = dirname(file)
+    const directory = await certificateDirectory({ cluster, host }, context)
+    if (directory === undefined)
+      throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
     const node = (await remote.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
     const words = [directory, stagedSuffix(context.run), signScript, node, address, former]
     const argv = ['sh', '-c', stageScript, 'sign', ...words]
@@ -37,6 +52,18 @@ export const certificatesSign = defineAction({
     return { directory }
   },
 })
+
+async function certificateDirectory(
+  { cluster, host }: { readonly cluster: string; readonly host: string },
+  context: ActionContext,
+): Promise<string | undefined> {
+  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
+  const file = (await settingsAsWritten(context.host(host), layout))?.get('cert-file')
+  return file === undefined ? undefined : dirname(file)
+}
+
+const noCertificate = (host: string): string =>
+  `etcd on ${host} has no certificate, so there is nothing to make anew.`
 
 /**
  * Arguments: directory, suffix of new files, the script that signs, and its last arguments. Certificates get the mode

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { defineAction } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
+import { hasPrograms } from './has-programs.ts'
 import { routeTo } from './route-to.ts'
 
 /**
@@ -22,6 +23,7 @@ export const source = defineAction({
   }),
   output: z.strictObject({ peers: z.array(z.string()).describe('The addresses that got a route') }),
   example: { cluster: 'demo', host: 'host-1', former: '10.0.0.1' },
+  preconditions: [hasPrograms('ip')],
   run: async ({ cluster: name, host, former }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const { address } = layoutOn(cluster, host)

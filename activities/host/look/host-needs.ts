@@ -1,0 +1,58 @@
+import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
+import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+
+/** The programs that a change runs on a host, and the files and directories that it writes or creates there. */
+export interface HostNeeds {
+  readonly programs?: readonly string[]
+  readonly writable?: readonly string[]
+}
+
+/** Checks in one round trip that a host has the programs, and that the paths can be written. Changes nothing. */
+export async function checkHostNeeds(
+  host: RemoteHost,
+  { programs = [], writable = [] }: HostNeeds,
+): Promise<Answer> {
+  const words = [
+    ...programs.flatMap((name) => ['program', name]),
+    ...writable.flatMap((path) => ['path', path]),
+  ]
+  const ran = await host.exec({
+    reads: true,
+    privileged: true,
+    argv: ['sh', '-c', script, 'needs', ...words],
+  })
+  const found = ran.stdout.split('\n').filter(Boolean)
+  if (ran.code !== 0 || found.length !== programs.length + writable.length)
+    return unknown(`It is unknown whether ${host.name} is ready: ${whyFailed(ran)}.`)
+  return unlessProblems([
+    ...programs.map((name, at) =>
+      found[at] === 'ok' ? undefined : `${host.name} has no program ${name}. Install it there.`,
+    ),
+    ...writable.map((path, at) => {
+      const state = found[programs.length + at]
+      if (state === 'ok') return undefined
+      return state === 'full'
+        ? `The file system of ${path} on ${host.name} is full. Make room there.`
+        : `${path} on ${host.name} cannot be written. Check its permissions, and whether its file system is read-only.`
+    }),
+  ])
+}
+
+/**
+ * Arguments: pairs of `program NAME` and `path PATH`. Prints one word for each. A missing path is judged by the nearest
+ * directory above it. `test -w` is false on a read-only file system, also for root (access(2), EROFS).
+ */
+const script = String.raw`
+while [ "$#" -gt 1 ]; do
+  if [ "$1" = program ]; then
+    if command -v "$2" >/dev/null 2>&1; then echo ok; else echo missing; fi
+  else
+    at=$2
+    while [ ! -e "$at" ] && [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); done
+    if [ ! -w "$at" ]; then echo closed
+    elif df -Pk "$at" 2>/dev/null | awk 'NR == 2 && $2 > 0 && $4 == 0 { full = 1 } END { exit !full }'; then echo full
+    else echo ok; fi
+  fi
+  shift 2
+done
+`
