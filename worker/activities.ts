@@ -23,7 +23,13 @@ import type {
   LoadRequest,
   NotifyRequest,
 } from '../workflows/contract/run-api.ts'
-import type { ActionRequest, MonitorRequest, NoticeResult } from '../workflows/contract/ports.ts'
+import type {
+  ActionRequest,
+  MonitorRequest,
+  NoticeResult,
+  UnmetPrecondition,
+} from '../workflows/contract/ports.ts'
+import type { PreflightRequest } from '../workflows/contract/preflight.ts'
 import { beginFleet, type BeginOptions, beginRun } from './begin-run.ts'
 import type { Channels } from './channels.ts'
 import type {
@@ -38,6 +44,7 @@ import { pastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
 import { holderOf, whyUnlocked } from './holder.ts'
 import { notifyChannels } from './notify.ts'
+import { preflight } from './preflight.ts'
 import { recordEvidence } from './put-on-record.ts'
 
 export interface ActivityOptions extends BeginOptions {
@@ -59,6 +66,7 @@ export interface OwnActivities {
   readonly 'quorate.probe': (request: MonitorRequest) => Promise<Availability | null>
   readonly 'quorate.watch': (request: MonitorRequest) => Promise<Availability | null>
   readonly 'quorate.preview': (request: PreviewRequest) => Promise<Preview>
+  readonly 'quorate.preflight': (request: PreflightRequest) => Promise<readonly UnmetPrecondition[]>
   readonly 'quorate.cluster': (request: ClusterRequest) => Promise<ClusterSnapshot>
   readonly 'quorate.durations': (request: DurationsRequest) => Promise<Durations>
 }
@@ -81,6 +89,8 @@ export function createActivities(
     'quorate.probe': (request) => leaving(() => beside(request, options.environment)),
     'quorate.watch': (request) => leaving(() => beside(request, options.environment)),
     'quorate.preview': (request) => leaving(() => asInputFailure(() => preview(request, options))),
+    'quorate.preflight': (request) =>
+      leaving(() => withHeartbeat((signal) => preflight(request, options, signal))),
     'quorate.cluster': (request) =>
       leaving(() =>
         asInputFailure(() =>
@@ -148,6 +158,18 @@ async function preview(
   const action = catalogue.get(request.action)
   if (action === undefined) throw new InputError(`This worker has no action ${request.action}.`)
   return previewAction(action, request, environment, Context.current().cancellationSignal)
+}
+
+async function withHeartbeat<Result>(work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+  const { signal, heartbeat } = heartbeats()
+  const timer = setInterval(heartbeat, 1000)
+  try {
+    return await work(signal)
+  } catch (error) {
+    throw afterShutdown(error)
+  } finally {
+    clearInterval(timer)
+  }
 }
 
 function heartbeats() {

@@ -33,7 +33,9 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   const inventory = await environment.inventory()
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
-  return recordBeginning({ ...(await withContext(loaded, request, options)), ...probe }, request, environment)
+  const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
+  const run = { ...(await withContext(loaded, request, options)), ...probe }
+  return recordBeginning(isChecked ? { ...run, preflight: true } : run, request, environment)
 }
 
 /** Loads the runbook of a fleet, checks the request, and records the beginning. Throws `InputError`. */

@@ -206,7 +206,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     timeoutMs: definition.timeoutMs ?? 60_000,
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
     ...(definition.complete && { complete: definition.complete }),
-    ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
+    ...(definition.typedByStep && { typedByStep: true as const, opaque: true as const }),
     ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),
     prepare: (raw: unknown) => prepared(definition, raw),
     bindPrecondition: (wanted: string, raw: Readonly<Record<string, Json>>) => {

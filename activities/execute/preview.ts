@@ -140,8 +140,13 @@ async function runUntilKnown(
   context: ActionContext,
   record: ChangeRecord,
 ): Promise<End> {
-  const running: Promise<End> = requirePreconditions(prepared, context)
-    .then(() => prepared.run(context))
+  const running: Promise<End> = prepared
+    .run(context)
+    .catch(async (error: unknown) => {
+      // The code assumes its preconditions, so an unmet one is the better reason.
+      if (record.changes.length === 0) await requirePreconditions(prepared, context)
+      throw error
+    })
     .then(
       (output): End => ({ kind: 'done', output }),
       (error: unknown): End => ({ kind: 'failed', error }),

@@ -91,16 +91,13 @@ member=m2
 
   ✔ look                                                    0.6 s
   ▸ m2: stop etcd                                        disrupts  margin 0 (2 of 3 serve)
-      guard: would allow it now
       h2$ sh -c '(script, 3 lines)' stop 'it'\\''s'
       more changes follow, depending on these
       undo: m2: start etcd
-  · never                                                   not needed
-  ✔ all are well
-      waits until gate.healthy holds for 5.0 s (timeout 1 min 00 s); it holds now,
-        before the steps above
+  ◷ all are well
+      waits at most 1 min 00 s; it must hold for 5.0 s
 
-  ✔ read now   ▸ would change   ◷ would wait   · not needed
+  ✔ read now   ▸ would change   ◷ would wait   … checked during the run
 
   members
     no changes
@@ -144,7 +141,7 @@ test('one that would be refused says where and why, and a locked cluster by whom
   ])
 })
 
-test('a refused step does not blame the steps above', () => {
+test('only the verdict says that a step would be refused', () => {
   const stopped = { kind: 'refused', message: 'not here' } as const
   const refused = step('stop', {
     effect: 'disrupt',
@@ -153,6 +150,6 @@ test('a refused step does not blame the steps above', () => {
   const verdict = { kind: 'refused', step: 'stop', summary: 'stop', why: 'not here' } as const
   const shown = (more: Partial<Plan>) =>
     renderPlan({ ...plan, steps: [refused], ...more }, { columns: 100, colour: false }).join('\n')
-  expect(shown({})).toContain('depends on the steps above')
-  expect(shown({ verdict })).not.toContain('depends on the steps above')
+  expect(shown({})).not.toContain('not here')
+  expect(shown({ verdict }).match(/not here/g)).toHaveLength(1)
 })

@@ -1,6 +1,7 @@
 import { standingOf } from '../../dsl/inventory/cluster-model.ts'
 import { amountText, elapsed } from '../../dsl/text/duration.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { planStepLines } from './plan-steps.ts'
 import { fitted, hanging, plainLine, styled, wrapped } from './terminal.ts'
@@ -11,7 +12,9 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
   return [
     ...headLines(plan, options),
     '',
-    ...plan.steps.flatMap((step) => planStepLines(step, plan, options)),
+    ...shownSteps(plan.steps, plan.verdict.kind === 'refused' ? plan.verdict.step : undefined).flatMap(
+      (step) => planStepLines(step, plan, options),
+    ),
     ...marksLine(plan, options),
     ...membershipLines(plan, options),
     ...listLines('asks people', plan.approvals.map(askedText), options),
@@ -55,7 +58,10 @@ export function valueText(value: Json, type = ''): string {
 
 function marksLine({ steps }: Plan, { colour }: LineOptions): readonly string[] {
   if (!steps.some(({ effect }) => effect !== undefined && effect !== 'read')) return []
-  return ['', styled('  ✔ read now   ▸ would change   ◷ would wait   · not needed', 'dim', colour)]
+  return [
+    '',
+    styled('  ✔ read now   ▸ would change   ◷ would wait   … checked during the run', 'dim', colour),
+  ]
 }
 
 function membershipLines({ membership }: Plan, options: LineOptions): readonly string[] {

@@ -147,6 +147,7 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): O
       ),
       timeoutMs: timeoutMs ?? 0,
       retry: { attempts, intervalMs: 500, backoff: 2 },
+      opaque: true,
     },
   }
 }

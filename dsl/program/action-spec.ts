@@ -24,6 +24,8 @@ export interface ActionSpec {
   readonly timeoutMs: number
   readonly retry: RetrySpec
   readonly preconditions?: readonly PreconditionSpec[]
+  /** Set if the runbook or its author decides what the action changes. It may establish any precondition. */
+  readonly opaque?: true
 }
 
 /** The description of something that a changing action needs. `Precondition` in `activities/` explains the fields. */

@@ -18,7 +18,12 @@ export const rules: Readonly<Record<string, RoomRule>> = {
   rehearsal: { rooms: ['dsl', 'workflows'], packages: ['zod'] },
   activities: {
     rooms: ['dsl'],
-    typesOf: ['workflows/contract/ports.ts', 'workflows/contract/plan.ts', 'audit/record/event.ts'],
+    typesOf: [
+      'workflows/contract/ports.ts',
+      'workflows/contract/plan.ts',
+      'workflows/contract/preflight.ts',
+      'audit/record/event.ts',
+    ],
   },
   // The record knows runs only by their events and histories.
   audit: {

@@ -1,7 +1,8 @@
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
 import type { Effect, InputSpec, Json, Step } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
-import type { ActionCall, ActionRequest, FailureKind } from './ports.ts'
+import type { ActionCall, ActionRequest, FailureKind, UnmetPrecondition } from './ports.ts'
+import type { EndedSteps } from './preflight.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
 
@@ -50,7 +51,7 @@ export interface Plan {
 
 export type Verdict =
   | { readonly kind: 'ready' }
-  /** The run would fail at this step before it changes anything. Later steps are not planned. */
+  /** The run would fail because of this step, before it changes anything. Later steps may be missing in the plan. */
   | { readonly kind: 'refused'; readonly step: string; readonly summary: string; readonly why: string }
 
 export interface PlannedApproval {
@@ -86,6 +87,8 @@ export interface PlannedStep {
   readonly step: string
   readonly kind: Step['kind'] | 'iteration' | 'rescue' | 'always'
   readonly summary: string
+  /** The runbook gives the step no name, so the summary is made up. */
+  readonly unnamed?: true
   readonly depth: number
   /** `perhaps`: the condition of this step, or of a step around it, is not known yet. */
   readonly happens: 'yes' | 'no' | 'perhaps'
@@ -217,6 +220,8 @@ export interface PlanPorts {
   /** Performs a read action. Throws `StepFailure` if it does not succeed. */
   read(call: ActionCall): Promise<Json>
   preview(call: ActionCall, model: ClusterModel | undefined, unknown: readonly string[]): Promise<Preview>
+  /** Checks the preconditions of all changes, as the run does. Missing if there are none. */
+  readonly preflight?: (ended: EndedSteps) => Promise<readonly UnmetPrecondition[]>
   /** Shows the steps so far. Called after each step. */
   report(steps: readonly PlannedStep[]): void
 }

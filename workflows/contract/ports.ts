@@ -24,6 +24,8 @@ export interface Ports {
    * it never does so, because other steps may be running.
    */
   boundary(state: RunState, before: Boundary, beside?: boolean): Promise<void>
+  /** Checks the preconditions of all changes, and returns those that would be refused. Missing if there are none. */
+  preflight?: ((results: RunState['results']) => Promise<readonly UnmetPrecondition[]>) | undefined
   /** True if the run has to continue as new. The next boundary does that, once no step is running. */
   mustContinueAsNew?(): boolean
   /** Shows the state of the run. Called after every change. */
@@ -268,6 +270,18 @@ export interface RunState {
   /** The number of questions so far. */
   readonly asks?: number
   readonly overrides?: readonly OverrideUsed[]
+  /** The time at which the preconditions of all changes were met, or `over` once the first change has begun. */
+  readonly preflight?: number | 'over'
+}
+
+/** A change that would be refused. */
+export interface UnmetPrecondition {
+  readonly step: string
+  readonly summary: string
+  /** The reasons of all its preconditions that are false or unknown. */
+  readonly why: string
+  /** The run may do without the change. */
+  readonly optional: boolean
 }
 
 export interface RollbackState {

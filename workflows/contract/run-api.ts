@@ -253,6 +253,8 @@ export interface LoadedRun {
   readonly heartbeatTimeoutMs: number
   /** True if decisions are written by `quorate.evidence`. Missing in runs that are older than this activity. */
   readonly evidence?: true
+  /** True if an action of the program has preconditions. Missing in runs that are older than `quorate.preflight`. */
+  readonly preflight?: true
   /** True if the inventory asks to measure the availability during runs that change the cluster. */
   readonly probe?: boolean
 }

@@ -7,6 +7,7 @@ import { isEffect } from './effect.ts'
 import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
 import { isWithin, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
+import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import { askPeople, type Direction, type Fork, hasBody, passOver, type Run, skippedBy } from './run.ts'
 import { Ended, type Tally } from './run-end.ts'
 import { textOf } from './summary.ts'
@@ -52,6 +53,16 @@ export class Forward implements Direction {
       return coordinator.beforeStep(branch, { step, context })
     }
     return this.#run.ports.boundary(this.#run.memory.state(), 'step')
+  }
+
+  preflight(step: Step): Promise<void> | undefined {
+    if (this.#inBranch || !isPreflightDue(this.#run, step)) return undefined
+    return this.#requirePreconditions(step)
+  }
+
+  async #requirePreconditions(step: Step): Promise<void> {
+    const failure = await checkPreconditions(this.#run, step)
+    if (failure) throw new Ended({ kind: 'failed', failure, tally: this.tally() })
   }
 
   fork(path: string, count: number): Fork {

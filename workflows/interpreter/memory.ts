@@ -23,6 +23,7 @@ export class Memory {
   #rollback: Omit<RollbackState, 'undone'> | undefined
   #asks: number
   #overrides: readonly OverrideUsed[]
+  preflight: RunState['preflight']
 
   constructor(state: RunState) {
     this.#results = new Map(Object.entries(state.results))
@@ -33,6 +34,7 @@ export class Memory {
     this.#begun = new Set(state.begun ?? [])
     this.#asks = state.asks ?? 0
     this.#overrides = state.overrides ?? []
+    this.preflight = state.preflight
   }
 
   state(): RunState {
@@ -43,6 +45,7 @@ export class Memory {
       ...(this.#begun.size === 0 ? {} : { begun: [...this.#begun] }),
       ...(this.#asks === 0 ? {} : { asks: this.#asks }),
       ...(this.#overrides.length === 0 ? {} : { overrides: this.#overrides }),
+      ...(this.preflight !== undefined && { preflight: this.preflight }),
     }
     if (!this.#rollback) return forward
     return { ...forward, rollback: { ...this.#rollback, undone: Object.fromEntries(this.#undone) } }

@@ -55,6 +55,8 @@ export interface Direction {
   openFailure(path: string): Failure | undefined
   /** Waits until a step may begin. Throws if the run ends or if the steps around it were abandoned. */
   beforeStep(step: Step, context: StepContext): Promise<void>
+  /** Checks the preconditions of all changes, if that is due before this step. Throws if the run ends. */
+  preflight?(step: Step): Promise<void> | undefined
   /** Returns how the branches of a step run at the same time. Without it, they run one after another. */
   fork?(path: string, count: number): Fork
   /** Records that the steps inside a step begin. */

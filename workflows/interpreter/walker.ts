@@ -11,6 +11,7 @@ import {
   RunCancelled,
   StepFailure,
 } from './failure.ts'
+import { isNotConfigured } from './effect.ts'
 import { noticeOf, toldResult } from './notice.ts'
 import { overrideNote } from './override.ts'
 import { type LeafStep, Performer } from './perform.ts'
@@ -186,11 +187,13 @@ export class Walker {
       const condition = step.if
       if (condition && !orStepFailure(() => holds(condition, context.scope.values())))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
+      if (!hasBody(step)) await this.#direction.beforeStep(step, context)
+      const preflight = this.#direction.preflight?.(step)
+      if (preflight) await preflight
       if (hasBody(step)) {
         this.#begin(step, context, { summary, startedMs })
         return { kind: 'entered', bodies: this.#bodies(step, context) }
       }
-      await this.#direction.beforeStep(step, context)
       // The run may have been paused for hours before this step.
       startedMs = ports.now()
       this.#begin(step, context, { summary, startedMs })
@@ -238,8 +241,9 @@ export class Walker {
     this.#run.report(this.#direction.phase)
   }
 
-  #show({ path }: StepContext, { status, startedMs, endedMs, note = '' }: StepResult): void {
-    this.#run.outline.mark(path, { status, startedMs, endedMs, note })
+  #show({ path }: StepContext, { status, output, startedMs, endedMs, note = '' }: StepResult): void {
+    const shown = isNotConfigured(output) ? 'notNeeded' : status
+    this.#run.outline.mark(path, { status: shown, startedMs, endedMs, note })
   }
 
   #setOutput(step: Step, { scope }: StepContext, output: Json): void {

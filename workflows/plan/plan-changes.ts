@@ -1,5 +1,6 @@
 import type { UsesStep } from '../../dsl/program/program.ts'
 import type { PlannedStep, Preview } from '../contract/plan.ts'
+import { isNotConfigured } from '../interpreter/effect.ts'
 import { certaintyOf, doubtOf, markOf, predictAll, predictEach } from './plan-knowledge.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 
@@ -13,6 +14,7 @@ export class PlanChanges {
 
   async change(step: UsesStep, here: PlanContext): Promise<void> {
     const { notes, start } = this.#lines
+    this.#lines.noteChange(step, here)
     const effect = start.program.actions[step.uses]?.effect
     const details = {
       action: step.uses,
@@ -36,6 +38,10 @@ export class PlanChanges {
       notes.dependsOnEarlier(call.summary)
     }
     const { there } = preview
+    if (isNotConfigured(there)) {
+      this.#lines.setOutput(step, here, there ?? null, undefined)
+      return this.#lines.add(step, here, { certainty: 'sure' }, 'no')
+    }
     if (there === undefined) this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
     else this.#lines.setOutput(step, here, there, doubt)
     const standing = notes.follow(preview, here.path, call.summary)

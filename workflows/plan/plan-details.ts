@@ -1,3 +1,4 @@
+import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { argvText } from '../../dsl/text/argv-text.ts'
 import { escaped } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, Verdict } from '../contract/plan.ts'
@@ -12,7 +13,7 @@ export function planningDetails(title: string, steps: readonly PlannedStep[]): s
   return `**Plan: ${escaped(title)}**: reading the cluster\n\n${lines(steps).join('\n')}\n`
 }
 
-const legend = '✔ read now, ▸ would change, ◷ would wait, ? asks people, – not needed, … not known yet'
+const legend = '✔ read now, ▸ would change, ◷ would wait, ? asks people, … checked during the run'
 const whole = 'The result of this workflow has the whole plan, with all commands and scripts.'
 
 function verdict({ verdict: said, lockedBy }: Plan): string {
@@ -59,34 +60,32 @@ const listed = (title: string, items: readonly string[]): string =>
         .map((item) => `- ${escaped(item, longText)}`)
         .join('\n')}`
 
-function lines(steps: readonly PlannedStep[], said?: Verdict): readonly string[] {
+function lines(all: readonly PlannedStep[], said?: Verdict): readonly string[] {
+  const steps = shownSteps(all, said?.kind === 'refused' ? said.step : undefined)
   const rest = steps.length - mostSteps
   return [
-    ...steps.slice(0, mostSteps).flatMap((step) => [line(step, said), ...changes(step, said)]),
+    ...steps.slice(0, mostSteps).flatMap((step) => [line(step, said), ...changes(step)]),
     ...(rest > 0 ? [`- … ${rest} further steps`] : []),
   ]
 }
 
 function mark(step: PlannedStep, said?: Verdict): string {
-  const { happens, asks, effect, gate, certainty } = step
+  const { asks, effect, gate, certainty } = step
   if (isRefused(step, said)) return '✖'
-  if (happens === 'no') return '–'
   if (asks !== undefined) return '?'
-  if (groups.has(step.kind)) return '▾'
+  if (groupKinds.has(step.kind)) return '▾'
   if (effect !== undefined && effect !== 'read') return '▸'
-  if (gate !== undefined && gate.holds !== true) return '◷'
-  return certainty === 'unknown' ? '…' : '✔'
+  if (gate !== undefined && (gate.holds !== true || certainty !== 'sure')) return '◷'
+  return certainty === 'sure' ? '✔' : '…'
 }
 
 const isRefused = ({ step }: PlannedStep, said?: Verdict): boolean =>
   said?.kind === 'refused' && said.step === step
 
-const groups: ReadonlySet<PlannedStep['kind']> = new Set(['forEach', 'steps', 'call', 'iteration'])
-
 function line(step: PlannedStep, verdict?: Verdict): string {
   const { summary, happens, effect, standing, preview } = step
   const said = [
-    ...(happens === 'no' ? ['not needed'] : happens === 'perhaps' ? ['perhaps'] : []),
+    ...(happens === 'perhaps' ? ['perhaps'] : []),
     ...(effect === 'disrupt' ? ['disrupts'] : effect === 'destroy' ? ['destroys'] : []),
     ...(preview?.there === true ? ['nothing to do'] : []),
     ...(standing === undefined
@@ -96,18 +95,14 @@ function line(step: PlannedStep, verdict?: Verdict): string {
   return `${indent(step)}${mark(step, verdict)} ${escaped(summary)}${said.length === 0 ? '' : ` (*${said.join(', ')}*)`}`
 }
 
-/** The commands of a step and the answer of the guard, below the line of the step. */
-function changes(step: PlannedStep, verdict?: Verdict): readonly string[] {
-  const { happens, preview } = step
-  if (preview === undefined || happens === 'no' || preview.there) return []
-  const { guard, changes: all, stopped } = preview
+/** The commands of a step, below its line. */
+function changes(step: PlannedStep): readonly string[] {
+  const { preview } = step
+  if (preview === undefined || preview.there) return []
+  const { changes: all } = preview
   const said = [
-    ...(guard?.passes === false ? [`guard: would refuse now: ${guard.why}`] : []),
     ...all.slice(0, mostChanges).map(changed),
     ...(all.length > mostChanges ? [`${all.length - mostChanges} more`] : []),
-    ...(stopped === undefined || isRefused(step, verdict)
-      ? []
-      : [`depends on the steps above; as things are now it would fail: ${stopped.message}`]),
   ]
   return said.map((text) => `${indent(step, 2)}${escaped(text, commandText)}`)
 }

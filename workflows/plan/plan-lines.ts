@@ -1,10 +1,11 @@
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
-import type { GateStep, Json, Program, Step, UsesStep } from '../../dsl/program/program.ts'
+import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import type { StepContext } from '../interpreter/step-context.ts'
 import type { Condition, PlannedStep, PlanPorts, Verdict } from '../contract/plan.ts'
-import { type Doubt, type Doubts, knownValues, markOf } from './plan-knowledge.ts'
+import { type Doubt, type Doubts, knownValues, markOf, predictEach } from './plan-knowledge.ts'
 import type { PlanNotes } from './plan-notes.ts'
 import type { ActionCall, FailureKind } from '../contract/ports.ts'
+import type { EndedSteps } from '../contract/preflight.ts'
 import type { InitialValues } from '../interpreter/scope.ts'
 import { summaryOf, textOf } from '../interpreter/summary.ts'
 import type { Values } from '../../dsl/text/json.ts'
@@ -17,6 +18,8 @@ export interface PlanStart {
   readonly model?: ClusterModel
   /** The cluster whose lock a run would hold. */
   readonly locked?: string
+  /** Set if only the changes are wanted. The planner then goes on after a step that would fail. */
+  readonly preflight?: { readonly ended: EndedSteps; readonly needsOutputOf: (step: Step) => boolean }
 }
 
 /** The position of the planner, and what is known there. */
@@ -59,6 +62,7 @@ export class PlanLines {
       step: here.path,
       kind: step.kind,
       summary: this.summary(step, here),
+      ...(step.name === undefined && { unnamed: true }),
       depth: here.depth,
       happens,
       ...(here.condition !== undefined && { if: here.condition }),
@@ -82,14 +86,18 @@ export class PlanLines {
     this.add(step, here, { ...details, ...markOf(ends ? undefined : this.doubt), said: message })
     if (ends) throw new WouldEnd({ kind: 'refused', step: here.path, summary, why: message })
     this.setUnknown(step, here, `“${summary}” does not succeed as things are now`)
-    if (step.onFailure !== 'continue' && kind !== 'unknown')
-      this.notes.leaveOpen(
-        `Whether “${summary}” succeeds then: as things are now it does not (${message.replace(/\.$/, '')}).`,
-      )
+    if (step.onFailure === 'continue' || kind === 'unknown') return
+    this.notes.leaveOpen(
+      this.doubt === undefined
+        ? `Whether the run gets past “${summary}”: ${message}`
+        : `The result of “${summary}”: ${this.doubt.because}.`,
+    )
   }
 
-  setOutput(step: Step, { scope, doubts }: PlanContext, output: Json, doubt: Doubt | undefined): void {
+  setOutput(step: Step, { path, scope, doubts }: PlanContext, output: Json, doubt: Doubt | undefined): void {
     if (step.id === undefined) return
+    if (step.kind !== 'call' && this.#change === undefined && doubt === undefined)
+      this.notes.ended[path] = { status: 'done', output }
     scope.setOutput(step.id, output)
     doubts.set(`steps.${step.id}`, doubt)
   }
@@ -123,6 +131,21 @@ export class PlanLines {
     if (step.kind === 'uses') this.#noteNoReturn(step, here)
   }
 
+  /** Lists a change for the preflight. */
+  noteChange(step: UsesStep | ManualStep, here: PlanContext): void {
+    const { known, missing } = predictEach(step.kind === 'uses' ? step.with : {}, here)
+    this.notes.changes.push({
+      step: here.path,
+      summary: this.summary(step, here),
+      ...(step.kind === 'uses' && { action: step.uses }),
+      with: known,
+      unknown: missing,
+      quorum: here.quorum,
+      optional:
+        here.happens !== 'yes' || here.rescued === true || step.skippable || step.onFailure === 'continue',
+    })
+  }
+
   #noteNoReturn(step: Step, here: PlanContext): void {
     if (step.noReturn === undefined) return
     const why = textOf(step.noReturn, knownValues(here))
@@ -131,7 +154,7 @@ export class PlanLines {
 
   /** True if a run would certainly reach this step, and have changed nothing before. */
   isCertain({ happens }: PlanContext): boolean {
-    return happens === 'yes' && this.#change === undefined
+    return happens === 'yes' && this.#change === undefined && this.start.preflight === undefined
   }
 
   /** The doubt about everything that is read now, because the run would change something first. */

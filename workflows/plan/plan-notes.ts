@@ -6,12 +6,16 @@ import {
   standingOf,
 } from '../../dsl/inventory/cluster-model.ts'
 import type { Membership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
+import type { EndedSteps, UpcomingChange } from '../contract/preflight.ts'
 
 /** Everything a plan says: its steps in order, the predicted membership, and the questions that stay open. */
 export class PlanNotes {
   readonly steps: PlannedStep[] = []
   readonly approvals: Plan['approvals'][number][] = []
   readonly noReturn: Plan['noReturn'][number][] = []
+  readonly changes: UpcomingChange[] = []
+  /** The outputs of the steps before the first change. */
+  readonly ended: Record<string, EndedSteps[string]> = {}
   readonly #report: (steps: readonly PlannedStep[]) => void
   readonly #before: ClusterModel | undefined
   readonly #open = new Set<string>()

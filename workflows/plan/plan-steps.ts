@@ -141,7 +141,10 @@ export class PlanSteps {
     })
     this.#lines.setUnknown(step, here, 'somebody has to answer first')
     // Manual work may change anything that is read after it.
-    if (step.kind === 'manual') this.#lines.changedBy(step, here)
+    if (step.kind === 'manual') {
+      this.#lines.noteChange(step, here)
+      this.#lines.changedBy(step, here)
+    }
     this.#lines.add(step, here, { certainty: 'sure', asks, ...this.#lines.undoOf(step, here) })
   }
 

@@ -22,6 +22,8 @@ import type {
 import { planDetails, planningDetails } from './plan-details.ts'
 import { planPorts } from './plan-ports.ts'
 import { makePlan } from './planner.ts'
+import type { EndedSteps } from '../contract/preflight.ts'
+import { runPreflight } from '../run/preflight-activity.ts'
 import { memoOf } from '../run/run-memo.ts'
 
 type Activities = {
@@ -81,10 +83,16 @@ async function planned(
     activities['quorate.durations']({ runbook }),
   ])
   const identity = { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) }
+  const startedAt = new Date(madeMs).toISOString()
+  const preflight = (ended: EndedSteps) =>
+    runPreflight({ run: identity, program, inputs, startedAt, ended, optionalToo: true }, heartbeatTimeoutMs)
   const made = await makePlan({
     program,
-    given: { inputs, run: { id, runbook, startedAt: new Date(madeMs).toISOString() } },
-    ports: planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
+    given: { inputs, run: { id, runbook, startedAt } },
+    ports: {
+      ...planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
+      ...(loaded.preflight && { preflight }),
+    },
     ...(sight !== undefined && { model: sight.model }),
     ...(cluster !== undefined && { locked: cluster }),
   })

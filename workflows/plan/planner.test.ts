@@ -255,7 +255,7 @@ describe('a plan ends at', () => {
       { looks: { look: { n: 2 } } },
     )
     expect(verdict).toEqual({ kind: 'ready' })
-    expect(open).toEqual([expect.stringContaining('Whether “it is one” succeeds then')])
+    expect(open).toEqual(['The result of “it is one”: “do” is done before.'])
   })
 
   test('no step with `onFailure: continue`', async () => {

@@ -18,6 +18,8 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
+import { refusalText } from '../interpreter/preflight.ts'
+import { hasBody } from '../interpreter/run.ts'
 import { Scope } from '../interpreter/scope.ts'
 import type { Values } from '../../dsl/text/json.ts'
 
@@ -28,20 +30,34 @@ type Planned = Pick<Plan, 'verdict' | 'steps' | 'approvals' | 'noReturn' | 'open
  * Values that only the run will know are marked with the reason. The plan ends where a run would certainly fail.
  */
 export async function makePlan(start: PlanStart): Promise<Planned> {
-  return new Planner(start).plan()
+  const planner = new Planner(start)
+  const planned = await planner.plan()
+  if (planned.verdict.kind === 'refused' || start.ports.preflight === undefined) return planned
+  const unmet = await start.ports.preflight(planner.notes.ended)
+  const [first, ...others] = unmet.filter(({ optional }) => !optional)
+  const warnings = unmet
+    .filter(({ optional }) => optional)
+    .map(({ summary, why }) => `Whether “${summary}” can be done then: ${why}`)
+  return {
+    ...planned,
+    open: [...planned.open, ...warnings],
+    ...(first && {
+      verdict: { kind: 'refused', step: first.step, summary: first.summary, why: refusalText(first, others) },
+    }),
+  }
 }
 
-class Planner {
+export class Planner {
+  readonly notes: PlanNotes
   readonly #start: PlanStart
-  readonly #notes: PlanNotes
   readonly #lines: PlanLines
   readonly #steps: PlanSteps
   readonly #changes: PlanChanges
 
   constructor(start: PlanStart) {
     this.#start = start
-    this.#notes = new PlanNotes(start.model, (steps) => start.ports.report(steps))
-    this.#lines = new PlanLines(start, this.#notes)
+    this.notes = new PlanNotes(start.model, (steps) => start.ports.report(steps))
+    this.#lines = new PlanLines(start, this.notes)
     this.#steps = new PlanSteps(this.#lines)
     this.#changes = new PlanChanges(this.#lines)
   }
@@ -56,7 +72,7 @@ class Planner {
       if (!(error instanceof WouldEnd)) throw error
       verdict = error.verdict
     }
-    return { verdict, ...this.#notes.all() }
+    return { verdict, ...this.notes.all() }
   }
 
   async #walk(steps: readonly Step[], parent: PlanContext): Promise<void> {
@@ -71,11 +87,12 @@ class Planner {
     const known = { ...here, condition: conditionOf(condition, needed) }
     if (needed.kind === 'value')
       return needed.value ? this.#withParts(step, known) : this.#notNeeded(step, known)
-    const { model } = this.#notes
+    const { model } = this.notes
     const summary = this.#lines.summary(step, here)
-    this.#notes.leaveOpen(`Whether “${summary}” is needed: ${needed.because}.`)
+    this.notes.leaveOpen(`Whether “${summary}” is needed: ${needed.because}.`)
     await this.#withParts(step, { ...known, happens: 'perhaps' })
-    this.#notes.maySkip(model, this.#lines.summary(step, here))
+    this.notes.maySkip(model, this.#lines.summary(step, here))
+    for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because: needed.because })
   }
 
   #notNeeded(step: Step, here: PlanContext): void {
@@ -83,7 +100,7 @@ class Planner {
     this.#lines.add(step, here, { certainty }, 'no')
     if (certainty !== 'now') return
     const summary = this.#lines.summary(step, here)
-    this.#notes.leaveOpen(
+    this.notes.leaveOpen(
       `“${summary}” is not needed as things are now. The run checks that again, because ${because}.`,
     )
     for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'now', because })
@@ -98,6 +115,9 @@ class Planner {
       const mark = { certainty: 'unknown', because: `it is done only if “${summary}” fails` } as const
       this.#header('rescue', rescue, 'if it fails', mark)
       for (const one of step.rescue) this.#lines.add(one, stepIn(inside(rescue), one), mark)
+      if (this.#start.preflight?.ended[here.path]?.status === 'rescued')
+        for (const name of step.rescue.flatMap(variablesIn))
+          here.doubts.set(name, { kind: 'unknown', because: mark.because })
     }
     if (step.always) {
       const always = inside(partContext('always', here))
@@ -111,10 +131,24 @@ class Planner {
 
   #header(kind: 'rescue' | 'always' | 'iteration', here: PlanContext, summary: string, mark: Mark): void {
     const { path, depth, happens } = here
-    this.#notes.add({ step: path, kind, summary, depth, happens, ...mark })
+    this.notes.add({ step: path, kind, summary, depth, happens, ...mark })
+  }
+
+  /** In a preflight, passes over a step that has ended, and over a read that no change depends on. */
+  #passesOver(step: Step, here: PlanContext): boolean {
+    const { preflight } = this.#start
+    if (preflight === undefined || hasBody(step) || step.kind === 'set') return false
+    const ended = preflight.ended[here.path]
+    if (ended?.output !== undefined) this.#lines.setOutput(step, here, ended.output, undefined)
+    if (ended !== undefined) return true
+    const reads = step.kind === 'gate' || (step.kind === 'uses' && this.#lines.isRead(step.uses))
+    if (!reads || preflight.needsOutputOf(step)) return false
+    this.#lines.setUnknown(step, here, 'it is not read')
+    return true
   }
 
   async #needed(step: Step, here: PlanContext): Promise<void> {
+    if (this.#passesOver(step, here)) return
     switch (step.kind) {
       case 'uses':
         return this.#lines.isRead(step.uses) ? this.#steps.read(step, here) : this.#changes.change(step, here)
@@ -150,12 +184,12 @@ class Planner {
     const outer = doubts.get(step.as)
     doubts.set(step.as, doubtOf(items))
     if (items.kind === 'unknown') {
-      const { model } = this.#notes
+      const { model } = this.notes
       const summary = this.#lines.summary(step, here)
-      this.#notes.leaveOpen(`The items of “${summary}”: ${items.because}.`)
+      this.notes.leaveOpen(`The items of “${summary}”: ${items.because}.`)
       this.#lines.add(step, here, certaintyOf(items))
       await this.#walk(step.steps, { ...inside(here), happens: 'perhaps' })
-      this.#notes.maySkip(model, this.#lines.summary(step, here))
+      this.notes.maySkip(model, this.#lines.summary(step, here))
     } else {
       const said = items.value.length === 0 ? { said: 'the list is empty' } : {}
       this.#lines.add(step, here, { ...certaintyOf(items), ...said, ...this.#lines.undoOf(step, here) })

@@ -24,6 +24,8 @@ import { type Lock, releaseLock } from './lock.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
+import { interruptible } from './interruptible.ts'
+import { runPreflight } from './preflight-activity.ts'
 import { holdLock } from './run-lock.ts'
 import { overridesSaid } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
@@ -154,16 +156,22 @@ interface Interpreted {
 
 async function interpreted({ session, carried, input, monitor, override }: Interpreted): Promise<RunEnd> {
   const { loaded, startedMs, state } = carried
+  const { program, inputs, heartbeatTimeoutMs } = loaded
+  const startedAt = new Date(startedMs).toISOString()
+  const preflight = (ended: RunState['results']) =>
+    interruptible(session, () =>
+      runPreflight({ run: session.identity, program, inputs, startedAt, ended }, heartbeatTimeoutMs),
+    )
   const ports = new TemporalPorts({
     session,
-    program: loaded.program,
-    heartbeatTimeoutMs: loaded.heartbeatTimeoutMs,
+    program,
+    heartbeatTimeoutMs,
+    ...(loaded.preflight && { preflight }),
     canGoOn: (reached) => canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
     goOn: (reached) => goOn(session, { ...carried, state: reached }, input, monitor),
   })
   const { id, runbook } = session.identity
-  const about = { id, runbook, startedAt: new Date(startedMs).toISOString() }
-  return interpret(loaded.program, { inputs: loaded.inputs, run: about }, ports, state, override)
+  return interpret(program, { inputs, run: { id, runbook, startedAt } }, ports, state, override)
 }
 
 const handedOver = (session: RunSession, carried: Carried): Carried => ({

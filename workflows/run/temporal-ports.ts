@@ -33,6 +33,8 @@ export interface TemporalPortsOptions {
   readonly session: RunSession
   readonly program: Program
   readonly heartbeatTimeoutMs: number
+  /** Missing if no action of the program has preconditions. */
+  readonly preflight?: Ports['preflight']
   /** True if the state is small enough for a new execution. */
   readonly canGoOn: (state: RunState) => boolean
   /** Continues the run as new, which throws. Returns if something came up that this execution has to handle first. */
@@ -41,6 +43,7 @@ export interface TemporalPortsOptions {
 
 /** The ports of a run that is a Temporal workflow. */
 export class TemporalPorts implements Ports {
+  readonly preflight: Ports['preflight']
   readonly #options: TemporalPortsOptions
   /** Counts the calls of this execution. The run continues as new only after one, or it would do so for ever. */
   #calls = 0
@@ -50,6 +53,7 @@ export class TemporalPorts implements Ports {
 
   constructor(options: TemporalPortsOptions) {
     this.#options = options
+    this.preflight = options.preflight
   }
 
   call(call: ActionCall): Promise<Json> {

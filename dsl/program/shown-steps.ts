@@ -1,0 +1,46 @@
+/** The fields of a planned step that decide whether people see it. */
+interface Planned {
+  readonly step: string
+  readonly kind: string
+  readonly depth: number
+  readonly happens: 'yes' | 'no' | 'perhaps'
+  readonly unnamed?: true
+  readonly undo?: readonly string[]
+  readonly noReturn?: string
+}
+
+export const groupKinds: ReadonlySet<string> = new Set([
+  'forEach',
+  'steps',
+  'parallel',
+  'call',
+  'iteration',
+  'rescue',
+  'always',
+])
+
+/**
+ * Returns the steps of a plan that apply. It leaves out steps that are not needed, together with their `rescue`, steps
+ * that only compute, and groups with nothing in them. The steps of a group without a name take its place. The step at
+ * `refused` always stays.
+ */
+export function shownSteps<Step extends Planned>(steps: readonly Step[], refused?: string): readonly Step[] {
+  let next = 0
+  const below = (depth: number, shownDepth: number): readonly Step[] => {
+    const shown: Step[] = []
+    for (let step = steps[next]; step !== undefined && step.depth > depth; step = steps[next]) {
+      next++
+      const matters = step.step === refused || step.undo !== undefined || step.noReturn !== undefined
+      const isSilent =
+        !matters && (step.kind === 'set' || (step.unnamed === true && silentKinds.has(step.kind)))
+      const inner = below(step.depth, isSilent ? shownDepth : shownDepth + 1)
+      const isEmpty = groupKinds.has(step.kind) && inner.length === 0 && step.step !== refused
+      if (step.happens === 'no' || isEmpty) continue
+      shown.push(...(isSilent ? [] : [{ ...step, depth: shownDepth }]), ...inner)
+    }
+    return shown
+  }
+  return below(-1, 0)
+}
+
+const silentKinds: ReadonlySet<string> = new Set(['steps', 'parallel', 'assert'])

@@ -1,0 +1,59 @@
+import { everyStep } from '../../dsl/program/every-step.ts'
+import type { Program, Step } from '../../dsl/program/program.ts'
+import type { Failure } from '../contract/ports.ts'
+import { isEffect } from './effect.ts'
+import type { Run } from './run.ts'
+
+/** A check before a question is repeated before the first change if people took longer than this to answer. */
+const freshMs = 5 * 60_000
+
+/**
+ * True if the preconditions of all changes have to be checked before this step: before the run's first question, and
+ * before its first change. Steps that run at the same time are checked before they fork.
+ */
+export function isPreflightDue({ program, ports, memory }: Run, step: Step): boolean {
+  if (ports.preflight === undefined || memory.preflight === 'over') return false
+  const steps = stepsBegunWith(step)
+  const changes = steps.some((one) => isEffect(program, one))
+  if (!changes && !steps.some(({ kind }) => kind === 'approve')) return false
+  if (memory.preflight === undefined || ports.now() - memory.preflight > freshMs) return true
+  if (changes) memory.preflight = 'over'
+  return false
+}
+
+/** Checks the preconditions of all changes. Returns the refusal that ends the run, if one is not met. */
+export async function checkPreconditions(run: Run, step: Step): Promise<Failure | undefined> {
+  const { program, ports, memory, outline } = run
+  const [first, ...others] = (await ports.preflight?.(memory.state().results)) ?? []
+  if (first === undefined) {
+    memory.preflight = beginsChange(program, step) ? 'over' : ports.now()
+    return undefined
+  }
+  const message = refusalText(first, others)
+  outline.mark(first.step, { status: 'failed', note: message })
+  return { kind: 'refused', step: first.step, summary: first.summary, message }
+}
+
+interface Reason {
+  readonly why: string
+}
+
+/** Names all different reasons, so that people can fix them in one go. */
+export function refusalText(first: Reason, others: readonly Reason[]): string {
+  const reasons = [...new Set([first, ...others].map(({ why }) => why))]
+  const rest = reasons.length - mostReasons
+  return [
+    ...reasons.slice(0, mostReasons),
+    ...(rest > 0 ? [`${rest} more steps would be refused.`] : []),
+  ].join(' ')
+}
+
+const mostReasons = 5
+
+const beginsChange = (program: Program, step: Step): boolean =>
+  stepsBegunWith(step).some((one) => isEffect(program, one))
+
+const stepsBegunWith = (step: Step): readonly Step[] =>
+  step.kind === 'parallel' || (step.kind === 'forEach' && step.maxParallel !== undefined)
+    ? everyStep(step.steps)
+    : [step]

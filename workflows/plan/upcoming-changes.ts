@@ -1,0 +1,45 @@
+import { readsBy, readsByTemplate } from '../../dsl/expression/expression.ts'
+import { everyStep } from '../../dsl/program/every-step.ts'
+import type { Program, Step, Template } from '../../dsl/program/program.ts'
+import type { PlanPorts } from '../contract/plan.ts'
+import type { PreflightRequest, UpcomingChange } from '../contract/preflight.ts'
+import { Planner } from './planner.ts'
+
+/**
+ * Returns the changes that a run will make, in order. It goes through the program as a plan does, but previews nothing
+ * and performs only the reads that the changes depend on.
+ */
+export async function findUpcomingChanges(
+  { run, program, inputs, startedAt, ended }: PreflightRequest,
+  read: PlanPorts['read'],
+): Promise<readonly UpcomingChange[]> {
+  const used = namesUsedBy(program)
+  const planner = new Planner({
+    program,
+    given: { inputs, run: { id: run.id, runbook: run.runbook, startedAt } },
+    ports: { read, preview: async () => ({ changes: [], complete: false }), report: () => undefined },
+    ...(run.cluster !== undefined && { locked: run.cluster }),
+    preflight: {
+      ended,
+      needsOutputOf: ({ id }) => id !== undefined && (used.has(`steps.${id}`) || used.has('steps.*')),
+    },
+  })
+  await planner.plan()
+  return planner.notes.changes
+}
+
+/** The names that decide which steps run, and with which inputs. Called runbooks may add names that mean other steps. */
+const namesUsedBy = ({ steps }: Program): ReadonlySet<string> =>
+  new Set(
+    everyStep(steps).flatMap((step) => [
+      ...(step.if ? readsBy(step.if) : []),
+      ...(step.kind === 'forEach' ? readsBy(step.forEach) : []),
+      ...templatesOf(step).flatMap(readsByTemplate),
+    ]),
+  )
+
+function templatesOf(step: Step): readonly Template[] {
+  if (step.kind === 'set') return Object.values(step.set)
+  if (step.kind === 'call') return [...Object.values(step.with), ...Object.values(step.outputs)]
+  return 'with' in step ? Object.values(step.with) : []
+}

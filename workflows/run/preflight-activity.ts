@@ -1,0 +1,30 @@
+import { ActivityFailure } from '@temporalio/common'
+import { ActivityCancellationType, isCancellation, scheduleActivity } from '@temporalio/workflow'
+import type { UnmetPrecondition } from '../contract/ports.ts'
+import type { PreflightRequest } from '../contract/preflight.ts'
+import { stepFailure } from './activity-failure.ts'
+import { canBeHandedOver } from './history.ts'
+
+const summary = 'check what all changes need'
+
+/** Checks the preconditions of a program's changes. A check that cannot be made counts as an unmet precondition. */
+export async function runPreflight(
+  request: PreflightRequest,
+  heartbeatTimeout: number,
+): Promise<readonly UnmetPrecondition[]> {
+  // Without the outputs, the worker performs the reads again.
+  const sent = canBeHandedOver(request) ? request : { ...request, ended: {} }
+  try {
+    return await scheduleActivity<readonly UnmetPrecondition[]>('quorate.preflight', [sent], {
+      summary,
+      startToCloseTimeout: '1h',
+      heartbeatTimeout,
+      cancellationType: ActivityCancellationType.TRY_CANCEL,
+      retry: { initialInterval: 200, maximumInterval: 10_000, maximumAttempts: 10 },
+    })
+  } catch (error) {
+    if (!(error instanceof ActivityFailure) || isCancellation(error)) throw error
+    const why = `It is unknown whether the hosts are ready: ${stepFailure(error, true).message}`
+    return [{ step: '', summary, why, optional: false }]
+  }
+}
