@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { inventoryWith } from '../../dsl/inventory/found-inventory.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
-import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { clientUrl, type Inventory, peerUrl } from '../../dsl/inventory/inventory.ts'
 import type { Values } from '../../dsl/text/json.ts'
 import { blockYaml } from '../../dsl/yaml/write-yaml.ts'
 import { discoveryOf } from './discovery.ts'
@@ -101,6 +101,68 @@ clusters:
   expect(read(text).clusters['etcd']?.etcd['h3']).toMatchObject({ scheme: 'https', address: '10.0.0.3' })
 })
 
+const written = (hosts: readonly Answered[], more: Partial<Answers> = {}, present?: Values) =>
+  inventoryWith(present, found(hosts, more).found)
+
+test.each<[string, Partial<FoundMember>, string, string]>([
+  [
+    'another scheme',
+    { clientUrls: ['http://10.0.0.1:2379'] },
+    'http://10.0.0.1:2379',
+    'https://10.0.0.1:2380',
+  ],
+  ['loopback', { clientUrls: ['https://127.0.0.1:2379'] }, 'https://127.0.0.1:2379', 'https://10.0.0.1:2380'],
+  [
+    'a name',
+    { clientUrls: ['https://etcd.example:443'] },
+    'https://etcd.example:443',
+    'https://10.0.0.1:2380',
+  ],
+  [
+    'one of two networks',
+    { peerUrls: ['http://10.9.0.1:2381', 'https://10.0.0.1:2380'] },
+    'https://10.0.0.1:2379',
+    'https://10.0.0.1:2380',
+  ],
+])(
+  'a member that serves clients by %s keeps its URLs, and the others keep theirs',
+  (_, own, client, peer) => {
+    const members = [{ ...member(1), ...own }, member(2), member(3)]
+    const content = written([answered(1, { members }), answered(2), answered(3)])
+    const layouts = Object.values(read(blockYaml(content)).clusters['etcd']?.etcd ?? {})
+    expect(layouts.map((layout) => [clientUrl(layout), peerUrl(layout)])).toEqual([
+      [client, peer],
+      ...[2, 3].map((number) => [`https://10.0.0.${number}:2379`, `https://10.0.0.${number}:2380`]),
+    ])
+  },
+)
+
+test('members on one machine get a host each, and a second discovery changes nothing', () => {
+  const members = [1, 2, 3].map((number) => ({
+    ...member(number),
+    peerUrls: [`http://127.0.0.1:${number}2380`],
+    clientUrls: [`http://127.0.0.1:${number}2379`],
+  }))
+  const parts = members.flatMap(({ name, peerUrls }, at): readonly Part[] => {
+    const flags = [`--name=${name}`, `--data-dir=/${name}`, `--initial-advertise-peer-urls=${peerUrls[0]}`]
+    return [
+      ['unit', `${name}.service`, `FragmentPath=/${name}.service\n`],
+      ['file', `/${name}.service`, `[Service]\nExecStart=/usr/bin/etcd ${flags.join(' ')}\n`],
+      ['process', `1${at} etcd`, `directory=/\ngroup=0::/system.slice/${name}.service\n`],
+      ['words', `1${at}`, `/usr/bin/etcd\n${flags.join('\n')}\n`],
+    ]
+  })
+  const machine = [answered(1, { runs: false, members, parts })]
+  const content = written(machine, { cluster: 'etcd' })
+  const inventory = read(blockYaml(content))
+  expect(inventory.clusters['etcd']).toMatchObject({
+    members: { m1: 'h1', m2: 'h1-m2', m3: 'h1-m3' },
+    etcd: { 'h1-m3': { clientPort: 32_379, dataDir: '/m3', service: { unit: 'm3.service' } } },
+  })
+  expect(inventory.hosts['h1-m3']?.address).toBe('10.0.0.1')
+  expect(written(machine, { inventory }, content)).toEqual(content)
+})
+
 test('a member whose host does not answer is in the inventory, with the settings of the others', () => {
   const silent = [{ host: hostAt(3), via: {}, why: 'Host h3 (ops@10.0.0.3:22): it is off.' }]
   const { found: all, remarks } = found([answered(1, { members: three }), answered(2)], { silent })
@@ -134,16 +196,6 @@ test.each<[string, readonly Answered[], readonly RegExp[]]>([
     'a member that was added and never started',
     [answered(1, { members: [member(1), { ...member(2), name: '', clientUrls: [] }] })],
     [/added for https:\/\/10\.0\.0\.2:2380 and has never started/],
-  ],
-  [
-    'two schemes',
-    [answered(1, { members: [{ ...member(1), clientUrls: ['http://10.0.0.1:2379'] }] })],
-    [/http for some of their URLs/],
-  ],
-  [
-    'a member that only its own host reaches',
-    [answered(1, { members: [{ ...member(1), clientUrls: ['https://127.0.0.1:2379'] }] })],
-    [/m1 can be reached only on the host itself/],
   ],
   [
     'a free host with old data',

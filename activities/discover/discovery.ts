@@ -1,8 +1,9 @@
 import type { FoundHost, FoundInventory } from '../../dsl/inventory/found-inventory.ts'
 import type { Host, Inventory } from '../../dsl/inventory/inventory.ts'
 import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
-import { type AskedHost, byName, clustersOf, type SeenCluster } from './clusters.ts'
+import { type AskedHost, byName, clustersOf, type Seat, type SeenCluster } from './clusters.ts'
 import { addressOf, drawCluster, managersOf, type ToldValue } from './draw-cluster.ts'
+import { hostNames } from './host-entries.ts'
 import { clusterNames, freeName } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
 import type { Remark } from './told.ts'
@@ -43,20 +44,22 @@ export function discoveryOf(answers: Answers): Discovery {
   const described = new Set(
     Object.values(answers.inventory.clusters).flatMap(({ etcd }) => Object.keys(etcd)),
   )
-  const around = { hosts, absent, takesSpares: clusters.length === 1, described }
+  const absentNames = [...absent.values()].map(([name]) => name)
+  const entries = hostNames(clusters, answers.inventory, [...hosts.map(({ name }) => name), ...absentNames])
+  const around = { hosts, absent, entries, takesSpares: clusters.length === 1, described }
   const drawn = clusters.map((cluster, at) => {
     const certificate = certificateFor(cluster, nowMs)
     return { cluster, name: names[at] ?? 'etcd', certificate, ...drawCluster(cluster, around) }
   })
   return {
     found: {
-      hosts: hostEntries(answers, absent),
+      hosts: hostEntries(answers, [...absent.values()], entries),
       clusters: Object.fromEntries(drawn.map(({ name, found }) => [name, found])),
     },
     values: drawn.flatMap(({ values }) => values),
     remarks: [
       ...drawn.flatMap(({ cluster, name, certificate }) => clusterRemarks(name, cluster, certificate)),
-      ...silentRemarks(silent, new Set(absent.values())),
+      ...silentRemarks(silent, new Set([...absent.values()].map(([, host]) => host))),
       ...hostRemarks({ hosts, clusters, bare: bareSpares(hosts, described, drawn) }),
     ],
     certificates: Object.fromEntries(
@@ -76,21 +79,23 @@ function obstacleIn(clusters: readonly SeenCluster[]): string {
     : `The members are not known, because this user may not look at etcd on ${hidden}. Log in as root, or let the user run sudo without a password.`
 }
 
-/** Returns the hosts of members that did not answer, by the names that they get. */
+type Entry = readonly [name: string, host: Host]
+
+/** Returns the hosts of members that did not answer, with the names that they get. */
 function absentHosts(
   { hosts, silent, inventory }: Answers,
   clusters: readonly SeenCluster[],
-): ReadonlyMap<string, Host> {
+): ReadonlyMap<Seat, Entry> {
   const taken = new Set(hosts.map(({ name }) => name))
   const seats = clusters.flatMap((cluster) => cluster.seats).filter(({ host }) => host === undefined)
   return new Map(
     seats.flatMap((seat) => {
       const host = silent.find((each) => each.host.address === addressOf(seat))?.host
       if (host === undefined) return []
-      const isKnown = Object.hasOwn(inventory.hosts, host.name)
+      const isKnown = Object.hasOwn(inventory.hosts, host.name) && !taken.has(host.name)
       const name = isKnown ? host.name : freeName([seat.member.name, host.name], taken)
       taken.add(name)
-      return [[name, host] as const]
+      return [[seat, [name, host]] as const]
     }),
   )
 }
@@ -98,7 +103,8 @@ function absentHosts(
 /** Returns all hosts for the inventory, also those that this machine connects through. */
 function hostEntries(
   { hosts, silent, shown }: Answers,
-  absent: ReadonlyMap<string, Host>,
+  absent: readonly Entry[],
+  entries: ReadonlyMap<Seat, string>,
 ): FoundInventory['hosts'] {
   const reached = [...hosts.map(({ host, session: { via } }) => ({ host, via })), ...silent]
   const used = new Set(reached.map(({ host }) => host.ssh.via))
@@ -107,6 +113,9 @@ function hostEntries(
     ...jumps.map((host) => [host.name, host] as const),
     ...absent,
     ...hosts.map(({ name, host }) => [name, host] as const),
+    ...hosts.flatMap((asked) =>
+      [...entries].filter(([seat]) => seat.host === asked).map(([, name]) => [name, asked.host] as const),
+    ),
   ]
   return Object.fromEntries(
     all

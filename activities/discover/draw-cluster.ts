@@ -21,8 +21,10 @@ export interface ToldValue extends Told {
 
 interface Around {
   readonly hosts: readonly (AskedHost & { readonly named: boolean })[]
-  /** The hosts of members that did not answer, by their names in the inventory. */
-  readonly absent: ReadonlyMap<string, Host>
+  /** The hosts of members that did not answer, with their names in the inventory. */
+  readonly absent: ReadonlyMap<Seat, readonly [name: string, host: Host]>
+  /** The names of the hosts of members that answered. */
+  readonly entries: ReadonlyMap<Seat, string>
   /** False if there are other clusters to which a free host could belong. */
   readonly takesSpares: boolean
   /** Hosts for which the inventory says already how they run etcd. */
@@ -32,10 +34,9 @@ interface Around {
 /** Describes a cluster in the words of an inventory, with the source of each value. Pure. */
 export function drawCluster(
   cluster: SeenCluster,
-  { hosts, absent, takesSpares, described }: Around,
+  { hosts, absent, entries, takesSpares, described }: Around,
 ): { readonly found: FoundCluster; readonly values: readonly ToldValue[] } {
-  const hostOf = (seat: Seat) =>
-    seat.host?.name ?? [...absent].find(([, { address }]) => address === addressOf(seat))?.[0]
+  const hostOf = (seat: Seat) => entries.get(seat) ?? absent.get(seat)?.[0]
   const seats = cluster.seats.flatMap((seat) => {
     const on = hostOf(seat)
     return on === undefined || seat.member.name === '' ? [] : [{ seat, on }]

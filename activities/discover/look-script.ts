@@ -116,9 +116,9 @@ while [ "$#" -gt 1 ]; do
     file) file file "$2" ;;
     real) part "real $2"; readlink -f -- "$2" ;;
     data)
-      if [ -n "$(ls -A -- "$2" 2>/dev/null | head -n 1)" ]; then
+      if [ -n "$(ls -A -- "$2" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then
         part "data $2"
-        ls -ld -- "$2" | { read -r _ _ user group _; echo "$user:$group"; }
+        ls -ldL -- "$2" | { read -r _ _ user group _; echo "$user:$group"; }
       fi ;;
     certificates)
       for path in "$2"/*.crt "$2"/*.pem "$2"/*.cert; do

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { isLoopback } from '../../dsl/text/address.ts'
 import { jsonIn } from '../common/as-json.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
 import { type Part, partsOf } from './host-look.ts'
@@ -20,12 +21,17 @@ export interface FoundMembership {
 /** The arguments of `membersScript` for a running etcd. */
 export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
   const file = (flag: string) => settings.get(flag) ?? ''
-  const [client = ''] = urlsOf(settings.get('advertise-client-urls'))
+  const listening = urlsOf(settings.get('listen-client-urls'))
+  // A member may advertise an address on which it does not listen.
+  const onlyLocal = listening.length > 0 && listening.every(isLocal)
+  const [client = ''] = onlyLocal ? listening : urlsOf(settings.get('advertise-client-urls'))
   const [peer = ''] = urlsOf(settings.get('initial-advertise-peer-urls'))
   const files = ['trusted-ca-file', 'cert-file', 'key-file']
   const peerFiles = ['peer-trusted-ca-file', 'peer-cert-file', 'peer-key-file']
   return [client, peer, ...files.map(file), ...peerFiles.map(file)]
 }
+
+const isLocal = (url: string): boolean => URL.canParse(url) && isLoopback(new URL(url).hostname)
 
 export const urlsOf = (list: string | undefined): readonly string[] =>
   (list ?? '').split(',').flatMap((url) => (url.trim() === '' ? [] : [url.trim()]))

@@ -1,8 +1,7 @@
 import type { Host } from '../../dsl/inventory/inventory.ts'
-import { isLoopback } from '../../dsl/text/address.ts'
 import { listed } from '../../dsl/text/near.ts'
 import { describeHost } from '../host/ssh/connect.ts'
-import { type AskedHost, hostnameOf, isUsed, type SeenCluster } from './clusters.ts'
+import { type AskedHost, isUsed, type SeenCluster } from './clusters.ts'
 import type { ClientCertificate } from './client-certificate.ts'
 import type { Remark } from './told.ts'
 
@@ -14,14 +13,6 @@ export function clusterRemarks(
 ): readonly Remark[] {
   const members = seats.map(({ member }) => member)
   const unstarted = members.filter(({ name }) => name === '')
-  const schemes = new Set(
-    members
-      .flatMap(({ peerUrls, clientUrls }) => [...peerUrls, ...clientUrls])
-      .map((url) => url.replace(/:.*/s, '')),
-  )
-  const local = members.filter(
-    ({ clientUrls }) => clientUrls.length > 0 && clientUrls.every((url) => isLoopback(hostnameOf(url))),
-  )
   return [
     !certain && {
       seen: 'no member told the membership, so the members are those of initial-cluster, which may be old',
@@ -30,14 +21,6 @@ export function clusterRemarks(
     unstarted.length > 0 && {
       seen: `a member was added for ${listed(unstarted.flatMap(({ peerUrls }) => peerUrls))} and has never started`,
       hint: 'It is not in the inventory. Finish it or take it out: quorate run etcd-finish-join.',
-    },
-    schemes.size > 1 && {
-      seen: 'members use http for some of their URLs and https for others',
-      hint: 'The inventory has one scheme for both, so `quorate inventory check` will report the others.',
-    },
-    local.length > 0 && {
-      seen: `${listed(local.map(({ name }) => name))} can be reached only on the host itself`,
-      hint: 'Let etcd listen on an address that this machine reaches, and advertise it (advertise-client-urls).',
     },
     certificate?.isNeeded === true &&
       certificate.own === undefined && {

@@ -1,7 +1,14 @@
-import { addressHint, bracketed, isAddress, isAddressOrNetwork, normalAddress } from '../text/address.ts'
+import {
+  addressHint,
+  bracketed,
+  isAddress,
+  isAddressOrNetwork,
+  isLoopback,
+  normalAddress,
+} from '../text/address.ts'
 import { durationHint, parseDuration } from '../text/duration.ts'
 import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './etcd-layout.ts'
-import type { ClusterSource, InventorySource } from './inventory-schema.ts'
+import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
 import { listed, suggest } from '../text/near.ts'
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type ProblemDetails, type Source } from '../yaml/source.ts'
@@ -40,15 +47,15 @@ function complainAtKey({ source, root, problems }: Check, path: Path, complaint:
 
 function checkAddresses(check: Check): void {
   const { defaults, hosts, clusters } = check.inventory
+  const ofEtcd = (etcd: EtcdSource | undefined, at: Path) =>
+    (['address', 'clientAddress'] as const).map((key) => [etcd?.[key], [...at, 'etcd', key]] as const)
   const given: readonly (readonly [string | undefined, Path])[] = [
-    [defaults.etcd?.address, ['defaults', 'etcd', 'address']],
+    ...ofEtcd(defaults.etcd, ['defaults']),
     ...Object.entries(hosts).flatMap(([name, { address, etcd }]) => [
       [address, ['hosts', name, 'address']] as const,
-      [etcd?.address, ['hosts', name, 'etcd', 'address']] as const,
+      ...ofEtcd(etcd, ['hosts', name]),
     ]),
-    ...Object.entries(clusters).map(
-      ([name, { etcd }]) => [etcd?.address, ['clusters', name, 'etcd', 'address']] as const,
-    ),
+    ...Object.entries(clusters).flatMap(([name, { etcd }]) => ofEtcd(etcd, ['clusters', name])),
   ]
   for (const [address, path] of given)
     if (address !== undefined && !isAddress(address)) complainOfAddress(check, path, address)
@@ -152,7 +159,9 @@ function checkUse(check: Check, path: Path, host: string, seen: Map<string, stri
     complain(check, path, { code: 'SPARE_IS_MEMBER', message })
   } else {
     const message = `The cluster already lists host "${host}" as ${before}.`
-    complain(check, path, { code: 'HOST_TWICE', message })
+    const hint =
+      'For several members on one machine, write a host for each: with the same address, and with its own ports, dataDir, service and config under "etcd".'
+    complain(check, path, { code: 'HOST_TWICE', message, ...(as.startsWith('member') && { hint }) })
   }
 }
 
@@ -201,9 +210,14 @@ interface Claim {
 }
 
 function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, string>[]): void {
-  const { address, clientPort, peerPort } = etcdLayout(check.inventory, claim.cluster, claim.host)
-  if (address.includes('%')) {
-    const message = `"${claim.host}" has the address ${address}, and etcd's URLs cannot name an interface.`
+  const layout = etcdLayout(check.inventory, claim.cluster, claim.host)
+  const endpoints = [
+    [layout.clientAddress ?? layout.address, layout.clientPort],
+    [layout.address, layout.peerPort],
+  ] as const
+  const [zoned] = endpoints.find(([address]) => address.includes('%')) ?? []
+  if (zoned !== undefined) {
+    const message = `"${claim.host}" has the address ${zoned}, and etcd's URLs cannot name an interface.`
     complain(check, claim.path, {
       code: 'WRONG_VALUE',
       message,
@@ -211,8 +225,11 @@ function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, 
     })
     return
   }
-  for (const port of [clientPort, peerPort]) {
-    const endpoint = `${normalAddress(address)} ${port}`
+  const machine = normalAddress(check.inventory.hosts[claim.host]?.address ?? '')
+  for (const [address, port] of endpoints) {
+    // Each machine has its own loopback addresses.
+    const on = isLoopback(address) && !isLoopback(machine) ? machine : ''
+    const endpoint = `${on} ${normalAddress(address)} ${port}`
     const other = taken[0]?.get(endpoint)
     if (other !== undefined) {
       const message =

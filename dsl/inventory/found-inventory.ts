@@ -1,4 +1,4 @@
-import { normalAddress } from '../text/address.ts'
+import { isLoopback, normalAddress } from '../text/address.ts'
 import { canonicalText } from '../text/canonical.ts'
 import { isJsonList, isJsonMap, type Json, own, type Values } from '../text/json.ts'
 import { etcdLayout } from './etcd-layout.ts'
@@ -120,7 +120,13 @@ function withLayout(content: Values, { name, key, isNew, found }: LayoutKey): Va
   }
   const wrong = differing(content)
   const usual = mostFrequent(wrong.map(({ value }) => value))
-  const mayShare = key !== 'address' && (isNew || wrong.length === wanted.length)
+  // The host of a member that did not answer has told only its URLs.
+  const hasTold = (host: string) =>
+    /^(peer|client)/.test(key) || own(found.etcd[host] ?? {}, 'dataDir') !== undefined
+  const isForAll =
+    !optionalKeys.has(key) ||
+    Object.values(found.members).every((host) => !hasTold(host) || wanted.some((one) => one.host === host))
+  const mayShare = !isOwn(key, usual) && isForAll && (isNew || wrong.length === wanted.length)
   const isShared = usual !== undefined && mayShare && wrong.length * 2 > wanted.length
   const shared = isShared ? withValue(content, ['clusters', name, 'etcd', key], usual) : content
   return (isShared ? differing(shared) : wrong).reduce(
@@ -128,6 +134,12 @@ function withLayout(content: Values, { name, key, isNew, found }: LayoutKey): Va
     shared,
   )
 }
+
+/** A host cannot take back these keys of its cluster. */
+const optionalKeys: ReadonlySet<string> = new Set(['peerScheme', 'clientAddress', 'walDir', 'versionsDir'])
+
+const isOwn = (key: string, value: Json | undefined): boolean =>
+  key === 'address' || (key === 'clientAddress' && !(typeof value === 'string' && isLoopback(value)))
 
 function layoutValue(source: InventorySource, cluster: string, host: string, key: string): unknown {
   const entry = source.clusters[cluster]
