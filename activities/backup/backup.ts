@@ -15,6 +15,7 @@ import { writeManifest } from './write-manifest.ts'
 import { attempt, RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed } from '../common/look-up.ts'
+import { findJobFunction } from '../host/ssh/job-script.ts'
 import { jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { inspectWithData } from '../etcd/look/as-it-is.ts'
@@ -152,7 +153,15 @@ async function sourceOf(
 /** Returns true if a job was started on a host. */
 export async function hasJob(host: RemoteHost, key: string): Promise<boolean> {
   const job = `${jobsDirectory(host)}/${jobDirectory(key)}`
-  return (await host.exec({ reads: true, argv: ['test', '-e', job], privileged: true })).code === 0
+  const argv = [
+    'sh',
+    '-c',
+    `${findJobFunction}\nfind_job "$1" "$2"; [ -e "$keydir" ]`,
+    'has-job',
+    job,
+    host.name,
+  ]
+  return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }
 
 function placeFor(context: ActionContext, { backup: store }: Cluster, member: string): BackupPlace {

@@ -1,10 +1,8 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
-import type { DataDirectories } from '../host/files/data-directories.ts'
 import { lastRanNote } from '../host/files/last-ran-here.ts'
 import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../host/files/names.ts'
 import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/files/scripts.ts'
@@ -140,13 +138,4 @@ async function runScript(
     { signal: context.signal },
   )
   return stdout.trim()
-}
-
-/** Throws `RefusedError` if a process has the database open. */
-export function refuseWhileOpen(host: string, { inPlace }: DataDirectories): void {
-  if (inPlace?.open === 'yes') {
-    throw new RefusedError(
-      `${inPlace.path} on ${host} is in use: a process has its database open. Stop etcd there first.`,
-    )
-  }
 }

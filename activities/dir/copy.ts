@@ -6,16 +6,17 @@ import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { copyDirectory } from '../host/copy/copy.ts'
 import type { CopyProgress } from '../host/copy/copy-transfer.ts'
-import { dataDirectories } from '../host/files/data-directories.ts'
-import { logApart, logOf, stagingPath, whyNotAlike } from '../host/files/names.ts'
+import { UnfitDirectory } from '../host/copy/copy-manifest.ts'
+import { logApart } from '../host/files/names.ts'
+import { stagingOn } from '../host/files/places.ts'
 import { sealedSegments } from '../host/files/wal-sealed.ts'
-import { refuseWhileOpen } from './actions.ts'
+import { logsAlike, sourceClosed, sourceSound, targetUsable } from './copy-preconditions.ts'
 import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
 
 export const copy = defineAction({
   name: 'dir.copy',
   title: 'copy the data directory',
-  doc: 'Copies the data directory of one host to DATADIR.quorate-RUN on another host. Copies a write-ahead log outside of it in the same way. Sends only blocks that differ, so a copy can be repeated and resumed. Without exact, the source may be in use; such a copy only makes the exact one that follows faster. The running member then sends its database as for a backup. With exact, etcd must be stopped on the source. At the end both directories are identical, except for that database, which etcd brings up to date from the log when it starts.',
+  doc: 'Copies the data directory of one host to DATADIR.quorate-RUN on another host, or to DATADIR/.quorate-RUN where that is a mount point. Copies a write-ahead log outside of it in the same way. Sends only blocks that differ, so a copy can be repeated and resumed. Without exact, the source may be in use; such a copy only makes the exact one that follows faster. The running member then sends its database as for a backup. With exact, etcd must be stopped on the source. At the end both directories are identical, except for that database, which etcd brings up to date from the log when it starts.',
   effect: 'change',
   subject: ['to', 'from'],
   input: z.strictObject({
@@ -40,13 +41,11 @@ export const copy = defineAction({
   }),
   example: { cluster: 'demo', from: 'host-1', to: 'host-4', exact: true },
   timeoutMs: 4 * 60 * 60_000,
+  preconditions: [logsAlike, sourceSound, sourceClosed, targetUsable],
   run: async ({ cluster: name, from, to, exact }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
-    if (exact) refuseWhileOpen(from, await dataDirectories(context.host(from), source))
-    const unlike = whyNotAlike({ host: from, place: source }, { host: to, place: target })
-    if (unlike !== '') throw new RefusedError(unlike)
-    const toPath = stagingPath(target.dataDir, context.run)
+    const { data: toPath, log: toLog } = await stagingOn(context.host(to), target, context.run)
     const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
     const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
       copyDirectory({
@@ -60,7 +59,7 @@ export const copy = defineAction({
         sealed: sealedSegments,
         signal: context.signal,
         onProgress: (progress) => context.progress(shown(progress)),
-      })
+      }).catch(asRefusal)
     const copyData = (keeps: readonly string[]) => copyPart(source.dataDir, toPath, { keeps })
     const copyRunning = async () => {
       const endpoint = context.cluster(name).endpoint(from)
@@ -79,7 +78,7 @@ export const copy = defineAction({
     const way = { path: toPath, via, viaBecause }
     const apart = logApart(source)
     if (apart === undefined) return { ...way, files, bytesTotal, bytesSent, digest, durationMs }
-    const log = await copyPart(apart, logOf(target, toPath), { part: 'log' })
+    const log = await copyPart(apart, toLog, { part: 'log' })
     return {
       ...way,
       files: files + log.files,
@@ -90,6 +89,12 @@ export const copy = defineAction({
     }
   },
 })
+
+/** A directory may have changed since the preconditions were checked. */
+function asRefusal(error: unknown): never {
+  if (!(error instanceof UnfitDirectory)) throw error
+  throw new RefusedError(error.message, { precondition: 'copy-source-sound' })
+}
 
 /**
  * A running member has one of these empty files ready as the next segment of its log, and removes it when it stops.

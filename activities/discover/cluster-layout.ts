@@ -26,8 +26,8 @@ export function layoutOfSeat({ member, etcd }: Seat, { certain }: SeenCluster): 
 /** Of several peer URLs the inventory names one: preferably one at whose address clients are served too. */
 function peerUrlOf({ peerUrls, clientUrls }: Seat['member']): string | undefined {
   const reachable = peerUrls.filter((url) => !isLoopback(hostnameOf(url)))
-  const served = clientUrls.map(hostnameOf)
-  return reachable.find((url) => served.includes(hostnameOf(url))) ?? reachable[0] ?? peerUrls[0]
+  const served = new Set(clientUrls.map(hostnameOf))
+  return reachable.find((url) => served.has(hostnameOf(url))) ?? reachable[0] ?? peerUrls[0]
 }
 
 /** A member may have several client URLs. The one with the address of its peers reaches it from other hosts too. */

@@ -55,12 +55,17 @@ export function judgeHost(host: HostSeen): readonly Difference[] {
 /** A difference without its host, or false if there is none. */
 type Found = readonly [expected: string, seen: string, hint: string] | false
 
-function ofAnyHost({ layout, facts, programs, versions, jobsEnd }: HostSeen): readonly Found[] {
+function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: HostSeen): readonly Found[] {
   const { binDir, versionsDir } = layout
   const isInstalled = !bringsPrograms(layout)
   const missing = (['etcd', 'etcdctl'] as const).filter((name) => isInstalled && facts[name] === undefined)
   return [
     facts.workDir !== 'writable' && ['a writable work directory', 'it is not writable', 'Correct workDir.'],
+    dirs.inPlace?.unreadable !== undefined && [
+      `to see what is in ${layout.dataDir}`,
+      `that is unknown: ${dirs.inPlace.unreadable}`,
+      '',
+    ],
     jobsEnd && [
       'jobs that continue when the SSH connection breaks',
       'logind would kill them (KillUserProcesses)',
@@ -84,17 +89,24 @@ function ofAnyHost({ layout, facts, programs, versions, jobsEnd }: HostSeen): re
 /** A run brings the programs for static pods when it needs them. */
 const bringsPrograms = ({ service }: EtcdLayout): boolean => service.manager === 'static-pod'
 
-function ofSpare({ layout, service, dirs: { inPlace } }: HostSeen): readonly Found[] {
-  const hint = 'A spare must be empty. If a member runs here, add it under `members`.'
+const askInspect = ({ name }: Cluster): string =>
+  `quorate run etcd-inspect -c ${name} names the cause and the next command.`
+
+function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: HostSeen): readonly Found[] {
+  const hint = seen.members.some(({ id }) => id === inPlace?.identity?.memberId)
+    ? `A move may have been interrupted: ${askInspect(cluster)}`
+    : 'A spare must be empty. If a member runs here, add it under `members`.'
   const whose = inPlace?.identity ? ` of member ${inPlace.identity.memberId}` : ''
   return [
-    inPlace?.empty === false && [`nothing at ${layout.dataDir}`, `a data directory${whose}`, hint],
+    inPlace?.empty === false &&
+      inPlace.unreadable === undefined && [`nothing at ${layout.dataDir}`, `a data directory${whose}`, hint],
     service !== undefined && service.service !== 'stopped' && ['no etcd', 'etcd runs', hint],
   ]
 }
 
 function ofMember(hostSeen: HostSeen, member: string): readonly Found[] {
-  const { host, layout, service, fenced, dirs, seen, facts } = hostSeen
+  const { cluster, layout, service, fenced, dirs, seen, facts } = hostSeen
+  const notByHand = `Do not start it by hand, because its data may be stale: ${askInspect(cluster)}`
   const view = seen.byName[member]
   const identity = dirs.inPlace?.identity
   const running = view?.version ?? ''
@@ -103,16 +115,20 @@ function ofMember(hostSeen: HostSeen, member: string): readonly Found[] {
       service.service !== 'running' && [
         `${member} running`,
         `its service is ${service.service}`,
-        service.service === 'restarting'
-          ? `etcd keeps crashing: read its log on ${host}.`
-          : `Start etcd on ${host}.`,
+        service.service === 'restarting' ? `etcd keeps crashing: ${askInspect(cluster)}` : notByHand,
       ],
     fenced === true && [
       `${member} brought up by a reboot`,
       'etcd is fenced there',
-      'Lift the fence (service.enable) once it is certain that etcd may run with this data.',
+      service?.service === 'running'
+        ? 'Lift the fence (service.enable) once it is certain that etcd may run with this data.'
+        : notByHand,
     ],
-    !dirs.inPlace && [`the data of ${member} at ${layout.dataDir}`, 'no such directory', 'Correct dataDir.'],
+    !dirs.inPlace && [
+      `the data of ${member} at ${layout.dataDir}`,
+      'no such directory',
+      dirs.aside.length > 0 ? notByHand : 'Correct dataDir.',
+    ],
     identity !== undefined &&
       view !== undefined &&
       view.id !== '' &&

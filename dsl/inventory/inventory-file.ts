@@ -85,6 +85,7 @@ function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
     knownHosts: resolve(ssh.knownHosts ?? '~/.ssh/known_hosts'),
     sudo: ssh.sudo ?? false,
     ...(ssh.via !== undefined && { via: ssh.via }),
+    ...(ssh.copy !== undefined && { copy: ssh.copy }),
   }
 }
 

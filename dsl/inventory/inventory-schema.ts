@@ -22,6 +22,12 @@ const ssh = z.strictObject({
   knownHosts: z.string().min(1).describe('A known_hosts file, relative to the inventory.').optional(),
   via: z.string().describe('The name of a host to connect through.').optional(),
   sudo: z.boolean().describe('Whether commands that change something run with "sudo -n".').optional(),
+  copy: z
+    .enum(['auto', 'relay'])
+    .describe(
+      'How data is copied to and from the host. "auto": from host to host with a temporary key in authorized_keys, or else through the worker. "relay": always through the worker, without a key. Default: "auto".',
+    )
+    .optional(),
 })
 
 const service = z.strictObject({

@@ -14,6 +14,8 @@ export interface SshSettings {
   readonly via?: string
   /** True if commands that change something run with `sudo -n`. */
   readonly sudo: boolean
+  /** `relay` if copies to and from this host always go through the worker. Default `auto`. */
+  readonly copy?: 'auto' | 'relay'
 }
 
 export interface Host {

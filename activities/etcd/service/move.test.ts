@@ -122,7 +122,11 @@ describe('looking', () => {
       expect.objectContaining({ where: 'h3', expected: 'no etcd', seen: 'etcd runs' }),
     )
     expect(differences).toContainEqual(
-      expect.objectContaining({ where: 'h4', expected: 'etcd-3 running', hint: 'Start etcd on h4.' }),
+      expect.objectContaining({
+        where: 'h4',
+        expected: 'etcd-3 running',
+        hint: expect.stringContaining('etcd-inspect'),
+      }),
     )
     expect(differences).toContainEqual(
       expect.objectContaining({

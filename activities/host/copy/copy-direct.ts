@@ -1,14 +1,15 @@
 import { readFile } from 'node:fs/promises'
-import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
+import type { Host } from '../../../dsl/inventory/inventory.ts'
+import { UnknownOutcomeError } from '../../common/failure.ts'
+import { authorize, revoke } from './copy-key.ts'
 import type { Plan } from './copy-plan.ts'
-import { authorizeArgv, authorizedLine, receiveArgv, sendArgv, sendInput } from './copy-script.ts'
+import { receiveArgv, sendArgv, sendInput } from './copy-script.ts'
 import { type Route, type Sent, sendingKey, type Transfer } from './copy-transfer.ts'
 import { attachToJob, JobFailed } from '../ssh/job.ts'
 import { newKeyPair } from '../ssh/key-pair.ts'
 import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
 
-/** Exit code of `send` and `authorize` if a direct copy is impossible. */
+/** Exit code of `send` if a direct copy is impossible. */
 const impossible = 75
 /** Exit code of `send` if the connection between the hosts broke or the destination's disk is full. */
 const interrupted = 76
@@ -26,10 +27,7 @@ export async function sendDirectly(
 ): Promise<Sent | string> {
   const { from, to, fromDir, fromPath, toDir } = transfer
   const pair = newKeyPair(transfer.tag)
-  const whyNot = await authorize(
-    transfer,
-    authorizedLine(to.privilegedArgv(receiveArgv(toDir, token)), pair.public, transfer.tag),
-  )
+  const whyNot = await authorize(transfer, pair.public, to.privilegedArgv(receiveArgv(toDir, token)))
   if (whyNot !== undefined) return whyNot
   const { port, user } = to.host.ssh
   const argv = sendArgv({ dir: fromDir, root: fromPath, address: to.address, port, user, token })
@@ -42,13 +40,34 @@ export async function sendDirectly(
     const { stdout } = await from.job(sendingKey(transfer, token), { argv, stdin }, { onOutput, signal })
     return { bytes: sentSoFar(stdout), route: direct }
   } catch (error) {
-    if (error instanceof JobFailed && error.code === impossible) return error.said
+    if (error instanceof JobFailed && error.code === impossible) {
+      failedLogins.set(
+        from.host,
+        new Map(failedLogins.get(from.host)).set(to.name, { why: error.said, atMs: Date.now() }),
+      )
+      return error.said
+    }
     if (signal?.aborted !== true && mayResume(error))
       return { bytes: 0, route: direct, problem: error.message }
     throw error
   } finally {
     await revoke(transfer).catch(() => {})
   }
+}
+
+/** The reasons why a source could not log in, by destination. */
+const failedLogins = new WeakMap<Host, ReadonlyMap<string, { readonly why: string; readonly atMs: number }>>()
+const failureKeptMs = 6 * 60 * 60_000
+
+/**
+ * Returns the reason why a direct copy is not worth trying. Another try could wait for a timeout while the member is
+ * down.
+ */
+export function whyNotDirectly({ from, to }: Transfer): string | undefined {
+  const chosen = [from, to].find(({ host }) => host.ssh.copy === 'relay')
+  if (chosen) return `ssh.copy of ${chosen.name} in the inventory says so`
+  const failed = failedLogins.get(from.host)?.get(to.name)
+  return failed && Date.now() - failed.atMs < failureKeptMs ? failed.why : undefined
 }
 
 const mayResume = (error: unknown): error is Error =>
@@ -68,30 +87,10 @@ export async function adoptSending(transfer: Transfer): Promise<number> {
   return sentSoFar(sending?.stdout ?? '')
 }
 
-/** Removes the transfer's key from the destination's authorized_keys. */
-export async function revoke({ to, tag }: Transfer): Promise<void> {
-  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag) })
-  if (code === 0 || code === impossible) return
-  throw new ActionError(
-    `A temporary key could not be removed from ~/.ssh/authorized_keys on ${to.name} (${stderr.trim()}). ` +
-      `The key can only run the receiver of a copy. Remove the line that ends with ${tag}.`,
-  )
-}
-
-async function authorize({ to, tag }: Transfer, line: string): Promise<string | undefined> {
-  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag, line) })
-  if (code === 0) return undefined
-  if (code === impossible)
-    return `~/.ssh/authorized_keys on ${to.name} is a link, which Quorate does not change`
-  throw new ActionError(
-    `~/.ssh/authorized_keys on ${to.name} could not be changed: ${redactedEnd(stderr, 500)}`,
-  )
-}
-
 /** Returns the destination's host keys from the worker's known_hosts file. The source trusts only these. */
 async function pinnedKeys({ to }: Transfer): Promise<readonly string[]> {
-  const { port, knownHosts } = to.host.ssh
-  const keys = knownKeys(await readFile(knownHosts, 'utf8'), to.address, port)
+  const { port, knownHosts, keyOf } = to.host.ssh
+  const keys = knownKeys(await readFile(knownHosts, 'utf8'), keyOf ?? to.address, port)
   return keys.map(({ type, base64 }) => `${knownHostName(to.address, port)} ${type} ${base64}`)
 }
 

@@ -1,5 +1,10 @@
 import { createHash } from 'node:crypto'
-import { ActionError, RefusedError } from '../../common/failure.ts'
+import { ActionError } from '../../common/failure.ts'
+import { skipNonData } from '../files/places.ts'
+import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+
+/** A directory cannot be the source or the destination of a copy. Nothing was changed. */
+export class UnfitDirectory extends ActionError {}
 
 /** The size of the blocks that are compared and copied. */
 export const blockBytes = 4 * 1024 * 1024
@@ -29,28 +34,28 @@ export interface Manifest {
   readonly entries: ReadonlyMap<string, Entry>
 }
 
-/** Lists a directory. Arguments: ROOT MARK. */
+/** Lists a directory, or the one that a link leads to, without `lost+found` and Quorate's own entries. Arguments: ROOT MARK. */
 const script = `
 LC_ALL=C QUOTING_STYLE=literal TIME_STYLE=locale
 export LC_ALL QUOTING_STYLE TIME_STYLE
 set -f
 root=$1 mark=$2
 echo "user $(id -u)"
-[ ! -L "$root" ] || { echo link; exit 0; }
 [ -e "$root" ] || { echo absent; exit 0; }
 [ -d "$root" ] || { echo other; exit 0; }
-cd "$root" || exit 1
+cd "$root" 2>/dev/null || { echo "unreadable ."; exit 0; }
+data() { find . ${skipNonData} "$@"; }
 [ ! -e "$mark" ] || echo incoming
 # One program finds out whether those below have anything to say.
-if [ -n "$(find . -name '*[[:cntrl:]]*' -print -o ! -type d ! -type f -print 2>&1)" ]; then
-  find . 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
-  find . -name '*[[:cntrl:]]*' | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'
-  find . ! -type d ! -type f | sed 's/^/odd /'
+if [ -n "$(data -name '*[[:cntrl:]]*' -print -o ! -type d ! -type f -print 2>&1)" ]; then
+  data -print 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
+  data -name '*[[:cntrl:]]*' -print | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'
+  data ! -type d ! -type f -print | sed 's/^/odd /'
 fi
-find . -type f | while IFS= read -r path; do
+data -type f -print | while IFS= read -r path; do
   [ -r "$path" ] || [ ! -e "$path" ] || printf 'unreadable %s\\n' "$path"
 done
-find . ! -path "./$mark" -exec ls -ld {} + 2>/dev/null
+data -exec ls -ld {} + 2>/dev/null
 echo end`
 
 export const manifestArgv = (root: string): readonly string[] => [
@@ -63,7 +68,7 @@ export const manifestArgv = (root: string): readonly string[] => [
 ]
 
 /**
- * Parses the output of the script. `where` names host and directory in errors. Throws `RefusedError` for a directory
+ * Parses the output of the script. `where` names host and directory in errors. Throws `UnfitDirectory` for a directory
  * that cannot be copied (links, devices, control characters in names), and `ActionError` for an incomplete listing.
  */
 export function parseManifest(text: string, where: string): Manifest {
@@ -77,6 +82,24 @@ export function parseManifest(text: string, where: string): Manifest {
     entries: new Map(lines.flatMap(parseEntry).map((entry) => [entry.path, entry])),
   }
 }
+
+/** Lists a directory of etcd, which has few files. Throws the errors of `parseManifest`. */
+export async function readManifest(host: RemoteHost, root: string): Promise<Manifest> {
+  const where = `${root} on ${host.name}`
+  const exited = await host.exec({ argv: manifestArgv(root), reads: true, privileged: true })
+  if (exited.code !== 0) throw new ActionError(`${where} cannot be listed: ${whyFailed(exited)}.`)
+  return parseManifest(exited.stdout, where)
+}
+
+/** Returns a manifest that can be the source of a copy. Throws `UnfitDirectory` for others. */
+export function requireSource(manifest: Manifest, where: string): Manifest {
+  if (manifest.state === 'absent') throw new UnfitDirectory(`There is no ${where} to copy.`)
+  if (manifest.state === 'incoming') throw new UnfitDirectory(`${where} is itself an incomplete copy.`)
+  return manifest
+}
+
+export const sizeOf = ({ entries }: Manifest): number =>
+  [...entries.values()].reduce((total, { sizeBytes }) => total + sizeBytes, 0)
 
 /** Adds the hashes of blocks, by path. */
 export function withHashes(manifest: Manifest, hashes: ReadonlyMap<string, readonly string[]>): Manifest {
@@ -115,27 +138,24 @@ export function manifestDigest({ entries }: Manifest): string {
 const isRoot = (lines: readonly string[]): boolean => lines[0] === 'user 0'
 
 function refuseOddities(lines: readonly string[], where: string): void {
-  if (lines.includes('link')) {
-    throw new RefusedError(`${where} is a symbolic link. Use the path of its target.`)
-  }
-  if (lines.includes('other')) throw new RefusedError(`${where} is not a directory.`)
+  if (lines.includes('other')) throw new UnfitDirectory(`${where} is not a directory.`)
   const unreadable = lines.find((line) => line.startsWith('unreadable '))
   if (unreadable !== undefined) {
-    throw new RefusedError(
+    throw new UnfitDirectory(
       `${where} cannot be read completely: ${unreadable.slice('unreadable '.length)}. ` +
         'Log in as its owner or as root, or set ssh.sudo in the inventory.',
     )
   }
   const odd = lines.find((line) => line.startsWith('odd '))
   if (odd !== undefined) {
-    throw new RefusedError(
+    throw new UnfitDirectory(
       `${where} contains ${odd.slice('odd '.length)}, which is neither a file nor a directory. If it is a link ` +
         "to the write-ahead log, use etcd's wal-dir setting instead.",
     )
   }
   const hostile = lines.find((line) => line.startsWith('hostile ') || line.includes('\ufffd'))
   if (hostile !== undefined) {
-    throw new RefusedError(
+    throw new UnfitDirectory(
       `${where} contains a file name with control characters or invalid UTF-8 (${hostile.replace(/^hostile /, '')}). ` +
         'It is not a file of etcd: find out what it is.',
     )

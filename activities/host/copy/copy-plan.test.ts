@@ -157,7 +157,6 @@ test.each([
 
 test.each([
   ['an incomplete listing', 'user 0\ndrwx------ 3 root root 4096 Dec  3 10:00 .\n', /is incomplete/],
-  ['a link', 'user 0\nlink\n', /is a symbolic link/],
   ['a file', 'user 0\nother\n', /is not a directory/],
   ['a link inside', 'user 0\nodd ./member/wal\nend\n', /contains \.\/member\/wal, which is neither/],
   ['a name with a control character', 'user 0\nhostile ./a?b\nend\n', /control characters/],

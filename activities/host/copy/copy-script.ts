@@ -1,7 +1,6 @@
 import { blockBytes, incomingMark } from './copy-manifest.ts'
 import type { Operation, Range } from './copy-plan.ts'
 import { stampFunction } from '../ssh/job-script.ts'
-import { shellCommand } from '../ssh/quote.ts'
 
 /**
  * The shell part of copies, in POSIX sh with tools that Linux, busybox and macOS share.
@@ -12,8 +11,8 @@ import { shellCommand } from '../ssh/quote.ts'
  *   root        the path of the target directory
  *   files       file names, one per line; senders refer to a file by its line number and cannot choose a path
  *   receiver.*  `PID STAMP` of each receiver that may still write
- * The source has WORKDIR/transfers/ID/ only while it sends. It contains the key, the destination's host key and the
- * ranges. Beside it is ID.link, the socket of its connection to the destination, which later passes use again.
+ * The source has WORKDIR/transfers/sID/ only while it sends. It contains the key, the destination's host key and the
+ * ranges. Beside it is sID.link, the socket of its connection to the destination, which later passes use again.
  */
 
 /** The block size of `dd`: the capacity of a pipe. */
@@ -115,32 +114,6 @@ rm -f "$1/${incomingMark}" && { sync "$1" 2>/dev/null || sync; }
 shift
 rm -rf "$@"`
 
-/**
- * Removes all lines that end with TAG from ~/.ssh/authorized_keys, and adds LINE if there is one.
- * Arguments: TAG [LINE]. Exit code 75: the file is a link, which must not be replaced.
- */
-const authorize = `
-umask 077
-file=$HOME/.ssh/authorized_keys
-[ ! -L "$file" ] || exit 75
-[ $# -eq 2 ] || grep -q " $1\\$" "$file" 2>/dev/null || exit 0
-[ -d "$HOME/.ssh" ] || mkdir -p "$HOME/.ssh"
-lock=$HOME/.ssh/.quorate-lock
-tries=0
-until mkdir "$lock" 2>/dev/null; do
-  tries=$((tries + 1))
-  [ "$tries" -lt 50 ] || { rmdir "$lock" 2>/dev/null; tries=0; }
-  sleep 0.1 2>/dev/null || sleep 1
-done
-trap 'rmdir "$lock"' EXIT
-new=$file.quorate.$$
-if [ -f "$file" ]; then cp -p "$file" "$new"; else : >"$new"; fi || exit 1
-{
-  [ ! -f "$file" ] || grep -v " $1\\$" "$file"
-  [ $# -lt 2 ] || printf '%s\\n' "$2"
-} >"$new"
-mv "$new" "$file"`
-
 /** Shell function that closes the connection of `id`. Its path is relative, because that of a socket must be short. */
 const hangUpFunction = `
 hang_up() {
@@ -185,7 +158,7 @@ link() {
     -o Ciphers=aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com,aes256-ctr,aes128-ctr \\
     "$address" "as $token $1"
 }
-[ -S "$id.link" ] || [ "$(link hello </dev/null)" = "ready $token" ] ||
+[ -S "$id.link" ] || case $(link hello </dev/null) in *"ready $token"*) ;; *) false ;; esac ||
   { echo "cannot log in to $user@$address:$port from here" >&2; exit 75; }
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
@@ -226,20 +199,6 @@ export const leaveArgv = (dir: string, needed: readonly string[]): readonly stri
   dir,
   ...needed,
 ]
-
-export const authorizeArgv = (tag: string, line?: string): readonly string[] => [
-  ...inShell('authorize', authorize),
-  tag,
-  ...(line === undefined ? [] : [line]),
-]
-
-/**
- * Returns the line for authorized_keys. It allows the key only to run the receiver. sshd supports only the escape `\"`.
- */
-export function authorizedLine(receive: readonly string[], publicKey: string, tag: string): string {
-  const command = `${shellCommand(receive)} "$SSH_ORIGINAL_COMMAND"`
-  return `restrict,command="${command.replaceAll('"', '\\"')}" ${publicKey} ${tag}`
-}
 
 /** Returns the argv of the receiver without its last argument, the request. */
 export const receiveArgv = (dir: string, token: string): readonly string[] => [

@@ -22,11 +22,13 @@ import {
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
-import type { Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { type LinkProxy, proxyTo } from '../../../lab/ssh-host/proxy.ts'
+import { hostNamed } from '../../common/look-up.ts'
 import { type CopyRequest, copyDirectory, type CopyResult } from './copy.ts'
-import { blockBytes, incomingMark } from './copy-manifest.ts'
+import { authorizeArgv } from './copy-key.ts'
+import { blockBytes, incomingMark, UnfitDirectory } from './copy-manifest.ts'
 import { receiveArgv } from './copy-script.ts'
 import { takeOver, type Transfer } from './copy-transfer.ts'
 import { createHosts, type Hosts, SshHost } from '../ssh/hosts.ts'
@@ -347,40 +349,111 @@ test('authorized_keys is not changed if it is a link', async () => {
   }
 })
 
-test.each<[string, () => Partial<CopyRequest>, string, RegExp]>([
-  [
-    'a source that is not there',
-    () => ({ fromPath: `${source}-not` }),
-    'RefusedError',
-    /There is no .*-not on a/,
-  ],
-  ['a source that is a link', () => ({ fromPath: linkTo(source) }), 'RefusedError', /is a symbolic link/],
-  [
-    'a source that is a file',
-    () => ({ fromPath: join(source, 'member/snap/db') }),
-    'RefusedError',
-    /is not a directory/,
-  ],
-  [
-    'a source with a link inside',
-    () => withLinkInside(),
-    'RefusedError',
-    /contains \.\/member\/wal2, which is neither/,
-  ],
-  ['a name with a newline', () => withNewline(), 'RefusedError', /control characters/],
-  ['a source that is an incomplete copy', () => withMark(), 'RefusedError', /itself an incomplete copy/],
-  [
-    'a destination with other files',
-    () => withForeign(),
-    'RefusedError',
-    /contains other files \(precious, 1 entries\)/,
-  ],
-  ['a relative path', () => ({ toPath: 'data' }), 'InputError', /not an absolute path/],
-  ['a path with ..', () => ({ toPath: '/x/../y' }), 'InputError', /not an absolute path/],
-])('%s is refused, and nothing is changed', async (_name, change, name, message) => {
+test('the temporary key expires, and works only from the source', async () => {
+  let seen = ''
+  const look = setInterval(
+    () => (seen = /^.*quorate-copy.*$/m.exec(readFileSync(keysOfB(), 'utf8'))?.[0] ?? seen),
+    2,
+  )
+  await copy().finally(() => clearInterval(look))
+  expect(seen).toMatch(/^expiry-time="\d{12}",from="127\.0\.0\.1,[^"]*",restrict,command="/)
+})
+
+test.each([
+  ['removed', []],
+  ['added', ['restrict', 'ssh-ed25519 AAAAnew']],
+] as const)('authorized_keys stays whole if there is no room when a key is %s', async (_, entry) => {
+  const home = join(lab.dir, `full-${number}`)
+  const text = `${'ssh-ed25519 AAAAmine me@here\n'.repeat(200)}ssh-ed25519 AAAAcopy tag\n`
+  mkdirSync(join(home, '.ssh'), { recursive: true })
+  write(home, '.ssh/authorized_keys', text)
+  const argv = entry.length === 0 ? authorizeArgv('tag') : authorizeArgv('tag', ...entry)
+  const limited = ['-c', 'trap "" XFSZ; ulimit -f 1; exec "$@"', 'sh', ...argv]
+  expect(spawnSync('sh', limited, { env: { ...process.env, HOME: home } }).status).toBe(1)
+  expect(readFileSync(join(home, '.ssh/authorized_keys'), 'utf8')).toBe(text)
+  expect(readdirSync(join(home, '.ssh'))).toEqual(['authorized_keys'])
+})
+
+test('if the lock of authorized_keys cannot be made, the copy goes through the worker', async () => {
+  const lock = join(lab.home('b'), '.ssh', '.quorate-lock')
+  writeFileSync(lock, '')
+  const result = await copy().finally(() => rmSync(lock))
+  expect(result).toMatchObject({ via: 'relay', viaBecause: expect.stringContaining('.quorate-lock') })
+})
+
+const withB = (change: (b: Host) => Host): Hosts =>
+  createHosts({
+    ...lab.inventory,
+    hosts: { ...lab.inventory.hosts, b: change(hostNamed(lab.inventory, 'b')) },
+  })
+
+test('the inventory can choose the relay', async () => {
+  const through = withB((b) => ({ ...b, ssh: { ...b.ssh, copy: 'relay' } }))
+  const result = await copy({}, through)
+  await through.close()
+  expect(result).toMatchObject({ via: 'relay', viaBecause: 'ssh.copy of b in the inventory says so' })
+})
+
+test('two hosts that are one machine copy, and each runs its own job with the same key', async () => {
+  const through = withB(() => ({ ...hostNamed(lab.inventory, 'a'), name: 'b' }))
+  try {
+    expect(await copy({}, through)).toMatchObject({ via: 'direct' })
+    expect(contents(target)).toEqual(contents(source))
+    const echo = (word: string) =>
+      Promise.all(['a', 'b'].map((name) => through.host(name).job('same', { argv: ['echo', word, name] })))
+    for (const word of ['first', 'second'])
+      expect((await echo(word)).map(({ stdout }) => stdout)).toEqual(['first a\n', 'first b\n'])
+  } finally {
+    await through.close()
+  }
+})
+
+test("a link is followed, and lost+found and Quorate's own copies are left out", async () => {
+  const expected = contents(source)
+  for (const name of ['lost+found', '.quorate-old']) mkdirSync(join(source, name))
+  symlinkSync('nowhere', join(source, 'lost+found', 'odd'))
+  await copy({ fromPath: linkTo(source) })
+  expect(contents(target)).toEqual(expected)
+})
+
+test.each(['direct', 'relay'] as const)(
+  'a login that prints does not disturb commands, jobs and a %s copy',
+  async (transport) => {
+    const shell = join(lab.dir, `chatty-${transport}`)
+    const chatter = `echo Welcome; printf '12 out'; echo 'stty: no terminal' >&2; trap 'echo Goodbye' EXIT`
+    writeFileSync(shell, `#!/bin/sh\n${chatter}\neval "$2"\n`, { mode: 0o755 })
+    const chatty = await launchHosts(['a', 'b'], { shell })
+    const through = createHosts(chatty.inventory)
+    try {
+      const [a, argv] = [through.host('a'), ['sh', '-c', 'echo out; echo err >&2']]
+      for (const ran of [a.exec({ argv }), a.exec({ argv, reads: true }), a.job('job', { argv })])
+        expect(await ran).toMatchObject({ code: 0, stdout: 'out\n', stderr: 'err\n' })
+      expect(await copy({ transport }, through)).toMatchObject({ via: transport })
+      expect(contents(target)).toEqual(contents(source))
+      writeFileSync(shell, '#!/bin/sh\necho Please log in as ubuntu\n')
+      await expect(a.exec({ argv })).rejects.toThrow(/no command ran.*Please log in as ubuntu/)
+    } finally {
+      await through.close()
+      await chatty.stop()
+    }
+  },
+)
+
+test.each<[string, () => Partial<CopyRequest>, RegExp]>([
+  ['a source that is not there', () => ({ fromPath: `${source}-not` }), /There is no .*-not on a/],
+  ['a source that is a file', () => ({ fromPath: join(source, 'member/snap/db') }), /is not a directory/],
+  ['a source with a link inside', () => withLinkInside(), /contains \.\/member\/wal2, which is neither/],
+  ['a name with a newline', () => withNewline(), /control characters/],
+  ['a source that is an incomplete copy', () => withMark(), /itself an incomplete copy/],
+  ['a destination with other files', () => withForeign(), /contains other files \(precious, 1 entries\)/],
+  ['a relative path', () => ({ toPath: 'data' }), /not an absolute path/],
+  ['a path with ..', () => ({ toPath: '/x/../y' }), /not an absolute path/],
+])('%s is refused, and nothing is changed', async (_name, change, message) => {
   const request = change()
   const before = existsSync(target) ? contents(target) : undefined
-  await expect(copy(request)).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
+  const copying = copy(request)
+  await expect(copying).rejects.toThrow(UnfitDirectory)
+  await expect(copying).rejects.toThrow(message)
   expect(existsSync(target) ? contents(target) : undefined).toEqual(before)
 })
 

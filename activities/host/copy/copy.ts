@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
+import { ActionError } from '../../common/failure.ts'
 import type { RunOptions } from '../ssh/connection.ts'
 import { ConnectionLost } from '../ssh/login.ts'
-import { adoptSending, revoke, sendDirectly } from './copy-direct.ts'
+import { adoptSending, sendDirectly, whyNotDirectly } from './copy-direct.ts'
 import {
   abilitiesArgv,
   hashesArgv,
@@ -13,12 +13,16 @@ import {
   parseHashes,
   sealedSuffix,
 } from './copy-hashes.ts'
+import { revoke } from './copy-key.ts'
 import {
   type Entry,
   type Manifest,
   manifestArgv,
   manifestDigest,
   parseManifest,
+  requireSource,
+  sizeOf,
+  UnfitDirectory,
   withHashes,
   withoutContent,
 } from './copy-manifest.ts'
@@ -82,7 +86,7 @@ const maxPasses = 4
 /**
  * Makes `toPath` on one host identical to `fromPath` on another. Each pass hashes the blocks at both ends and sends
  * those that differ, so a pass can also resume after a crash. With `verify`, the copy ends with a pass that finds no
- * difference. Throws `RefusedError` before any change, for example for links or other files in `toPath`, and
+ * difference. Throws `UnfitDirectory` before any change, for example for links or other files in `toPath`, and
  * `ActionError` otherwise.
  */
 export async function copyDirectory(request: CopyRequest): Promise<CopyResult> {
@@ -106,7 +110,7 @@ function newTransfer(request: CopyRequest): Transfer {
     throw new TypeError('Directories can only be copied between hosts made by createHosts.')
   for (const path of [fromPath, toPath]) refuseOddPath(path)
   if (from.name === to.name && fromPath === toPath)
-    throw new InputError(`${fromPath} cannot be copied onto itself.`)
+    throw new UnfitDirectory(`${fromPath} cannot be copied onto itself.`)
   const id = createHash('sha256').update(`${to.name}:${toPath}`).digest('hex').slice(0, 12)
   return {
     from,
@@ -114,7 +118,8 @@ function newTransfer(request: CopyRequest): Transfer {
     fromPath,
     toPath,
     key: jobDirectory(key),
-    fromDir: `${from.workDir}/transfers/${id}`,
+    // Two hosts of the inventory may be one machine with one work directory.
+    fromDir: `${from.workDir}/transfers/s${id}`,
     toDir: `${to.workDir}/transfers/${id}`,
     tag: `quorate-copy-${id}`,
     report: (progress) => onProgress?.(progress),
@@ -124,7 +129,7 @@ function newTransfer(request: CopyRequest): Transfer {
 
 function refuseOddPath(path: string): void {
   const plain = /^\/.*[^/]$/s.test(path) && !/\p{Cc}/u.test(path) && !path.split('/').includes('..')
-  if (!plain) throw new InputError(`${JSON.stringify(path)} is not an absolute path of a directory.`)
+  if (!plain) throw new UnfitDirectory(`${JSON.stringify(path)} is not an absolute path of a directory.`)
 }
 
 interface Copied {
@@ -143,7 +148,8 @@ async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Cop
     verify === false ? undefined : forgetHashesOfSource(transfer),
   ])
   let sentBytes = adoptedBytes
-  let route: Route = { via: transport ?? 'direct' }
+  const viaBecause = transport === undefined ? whyNotDirectly(transfer) : undefined
+  let route: Route = viaBecause === undefined ? { via: transport ?? 'direct' } : { via: 'relay', viaBecause }
   let problem: string | undefined
   for (let pass = 0; ; pass++) {
     transfer.report({ phase: pass === 0 ? 'comparing' : 'proving', doneBytes: 0, totalBytes: 0 })
@@ -192,10 +198,8 @@ async function compare(
   const [whole, there] = await Promise.all([manifest(from, fromPath, signal), manifest(to, toPath, signal)])
   const source = withoutContent(whole, keeps, there)
   const target = withoutContent(there, keeps, there)
-  const bytesTotal = filesOf(whole).reduce((total, { sizeBytes }) => total + sizeBytes, 0)
-  const where = `${fromPath} on ${from.name}`
-  if (source.state === 'absent') throw new RefusedError(`There is no ${where} to copy.`)
-  if (source.state === 'incoming') throw new RefusedError(`${where} is itself an incomplete copy.`)
+  const bytesTotal = sizeOf(whole)
+  requireSource(source, `${fromPath} on ${from.name}`)
   const common = filesOf(source).filter(({ path }) => target.entries.get(path)?.kind === 'file')
   // `all` also hashes files that only the source has, to find the zeros.
   const [ofSource, ofTarget] = await Promise.all([
@@ -283,7 +287,7 @@ async function listed(
 function refuseForeign({ to, toPath }: Transfer, target: Manifest, plan: Plan): void {
   const holds = [...target.entries.values()].filter(({ path }: Entry) => path !== '.')
   if (target.state !== 'plain' || holds.length === 0 || isEmpty(plan)) return
-  throw new RefusedError(
+  throw new UnfitDirectory(
     `${toPath} on ${to.name} is not an incomplete copy but contains other files (${holds[0]?.path}, ${holds.length} entries). ` +
       'Rename it or choose another directory.',
   )

@@ -1,4 +1,5 @@
 import { jobDirectory, jobsDirectory } from './job.ts'
+import { findJobFunction } from './job-script.ts'
 import type { RemoteHost } from './remote-host.ts'
 
 /**
@@ -7,7 +8,14 @@ import type { RemoteHost } from './remote-host.ts'
  */
 export async function forgetJob(host: RemoteHost, key: string): Promise<void> {
   const directory = `${jobsDirectory(host)}/${jobDirectory(key)}`
-  await host.exec({ argv: ['sh', '-c', script, 'forget', directory], privileged: true, timeoutMs: 10_000 })
+  await host.exec({
+    argv: ['sh', '-c', script, 'forget', directory, host.name],
+    privileged: true,
+    timeoutMs: 10_000,
+  })
 }
 
-const script = 'umask 077; for try in "$1"/[0-9]*; do [ ! -e "$try/code" ] || echo - >"$try/reported"; done'
+const script = `${findJobFunction}
+find_job "$1" "$2"
+umask 077
+for try in "$keydir"/[0-9]*; do [ ! -e "$try/code" ] || echo - >"$try/reported"; done`

@@ -2,7 +2,8 @@ import { UnknownOutcomeError } from '../../common/failure.ts'
 
 /** A message of the waiting script: one line, followed by the given number of bytes for `out` and `err`. */
 export type JobFrame =
-  | { readonly kind: 'attached'; readonly n: number }
+  /** `apart`: another host on the same machine has a job with this key. */
+  | { readonly kind: 'attached'; readonly n: number; readonly apart?: true }
   | { readonly kind: 'out'; readonly text: string }
   | { readonly kind: 'err'; readonly text: string }
   | { readonly kind: 'code'; readonly code: number }
@@ -59,7 +60,7 @@ function parseFrame(words: readonly string[], body: string): JobFrame {
   const [kind, number] = words
   switch (kind) {
     case 'attached':
-      return { kind, n: Number(number) }
+      return { kind, n: Number(number), ...(words[2] === 'apart' && { apart: true }) }
     case 'out':
     case 'err':
       return { kind, text: body }

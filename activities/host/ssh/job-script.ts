@@ -4,6 +4,8 @@ import { leaveLogin } from './login-end.ts'
  * The shell part of remote jobs, in POSIX sh with tools that Linux, busybox and macOS share.
  *
  * Files on the host, with modes 0700 and 0600:
+ *   WORKDIR/jobs/KEY/host       a link to `@NAME`, the host that came first; another host of the inventory on the same
+ *                               machine uses WORKDIR/jobs/KEY@NAME/
  *   WORKDIR/jobs/KEY/started    one line per start, only appended: `N TIME PID`
  *   WORKDIR/jobs/KEY/N/         the directory of try N; the process that creates it runs the command
  *     job.json                  the request
@@ -28,6 +30,13 @@ stamp() {
   else
     ps -o lstart= -p "$1" | tr ' ' _
   fi
+}`
+
+/** `find_job KEYDIR NAME` sets `keydir` to the directory of the job for the host with that name. */
+export const findJobFunction = `
+find_job() {
+  keydir=$1 apart=
+  [ ! -L "$1/host" ] || [ "$(readlink "$1/host")" = "@$2" ] || keydir=$1@$2 apart=' apart'
 }`
 
 /**
@@ -64,7 +73,7 @@ printf '%s %s %s\\n' "$code" "\${now%% *}" "$(date +%s)" 1<>"$dir/code.new" && m
 
 /**
  * Starts a job or attaches to it, waits for its end, and prints frames about it (see `job-frames.ts`).
- * Arguments: JOBS KEY ATTEMPT STDINBYTES RUNNER RECORD ARGV…; with a negative STDINBYTES it only attaches.
+ * Arguments: JOBS KEY HOST ATTEMPT STDINBYTES RUNNER RECORD ARGV…; with a negative STDINBYTES it only attaches.
  * Exit codes: 0 all frames printed; 91 the host cannot store a job; 92 stdin was incomplete; 93 the directory of the
  * try could not be created, and stderr contains the reason.
  * The ticker interrupts `wait` once a second by a signal, so that this process itself can print the progress.
@@ -74,10 +83,16 @@ mask=$(umask)
 export mask
 umask 077
 ${stampFunction}
-jobs=$1 keydir=$1/$2 attempt=$3 bytes=$4 runner=$5
-shift 5
+${findJobFunction}
+jobs=$1 keydir=$1/$2 host=$3 attempt=$4 bytes=$5 runner=$6 apart=
+shift 6
+keep() { if [ -d "$keydir" ]; then touch "$keydir" 2>/dev/null; else mkdir -p "$keydir" || exit 91; fi; }
 if [ "$bytes" -ge 0 ]; then
-  if [ -d "$keydir" ]; then touch "$keydir" 2>/dev/null; else mkdir -p "$keydir" || exit 91; fi
+  keep
+  ln -s "@$host" "$keydir/host" 2>/dev/null || find_job "$keydir" "$host"
+  [ -z "$apart" ] || keep
+else
+  find_job "$keydir" "$host"
 fi
 n=1
 while [ -e "$keydir/$n/reported" ]; do
@@ -116,7 +131,7 @@ alive() {
   kill -0 "$pid" 2>/dev/null && [ "$(stamp "$pid")" = "$mark" ]
 }
 if [ -d "$dir" ]; then
-  echo "attached $n"
+  echo "attached $n$apart"
 elif [ "$bytes" -lt 0 ]; then
   echo none
   exit 0
@@ -132,7 +147,7 @@ else
   trap : USR1
   $detach sh -c "$runner" quorate-job "$keydir" "$n" "$stdin" "$@" </dev/null >/dev/null 2>&1 &
   child=$!
-  echo "attached $n"
+  echo "attached $n$apart"
   find "$jobs" -mindepth 1 -maxdepth 1 -type d -mtime +30 -exec rm -rf {} + </dev/null >/dev/null 2>&1 &
   {
     trap 'kill "$nap" 2>/dev/null; exit' TERM
@@ -172,13 +187,27 @@ echo end`
 export function waitForJob(job: {
   readonly jobs: string
   readonly key: string
+  readonly host: string
   readonly attempt: string
   readonly stdinBytes: number
   readonly record: string
   readonly argv: readonly string[]
 }): readonly string[] {
-  const { jobs, key, attempt, stdinBytes, record, argv } = job
-  return ['sh', '-c', waiter, 'quorate-wait', jobs, key, attempt, `${stdinBytes}`, runner, record, ...argv]
+  const { jobs, key, host, attempt, stdinBytes, record, argv } = job
+  return [
+    'sh',
+    '-c',
+    waiter,
+    'quorate-wait',
+    jobs,
+    key,
+    host,
+    attempt,
+    `${stdinBytes}`,
+    runner,
+    record,
+    ...argv,
+  ]
 }
 
 /** Returns the argv that marks the failure of a try as reported. On a full disk the mark is an empty file. */

@@ -54,7 +54,7 @@ export async function runJob(host: JobHost, request: JobRequest, options: JobOpt
   const end = await watchToEnd(host, request, options)
   if (end.kind === 'ended' && end.code === 0) return exited(end)
   const where = `Job ${request.key} on ${host.name}`
-  const dir = `${jobsDirectory(host)}/${jobDirectory(request.key)}/${end.n}`
+  const dir = `${jobsDirectory(host)}/${jobDirectory(request.key)}${end.apart ? `@${host.name}` : ''}/${end.n}`
   await markFailure(host, request, dir)
   if (end.kind === 'lost') {
     throw new UnknownOutcomeError(
@@ -99,6 +99,7 @@ export const jobsDirectory = ({ workDir }: { readonly workDir: string }): string
 interface JobEnd extends Exited {
   readonly kind: 'ended' | 'lost' | 'none'
   readonly n: number
+  readonly apart?: true | undefined
 }
 
 const exited = ({ code, stdout, stderr }: JobEnd): Exited => ({ code, stdout, stderr })
@@ -218,6 +219,7 @@ function waitArgv(host: JobHost, request: JobRequest): readonly string[] {
   return waitForJob({
     jobs: jobsDirectory(host),
     key: jobDirectory(key),
+    host: host.name,
     attempt: attempt ?? '-',
     stdinBytes: stdin === undefined ? -1 : Buffer.byteLength(stdin),
     record: JSON.stringify({ key, argv, attempt }),
@@ -256,7 +258,7 @@ class JobState {
     if (this.#none) return noJob
     const [attached, ended] = [this.#attached, this.#ended]
     if (attached === undefined || ended === undefined || !this.#complete) return undefined
-    const output = { n: attached.n, stdout: this.#stdout, stderr: this.#stderr }
+    const output = { n: attached.n, apart: attached.apart, stdout: this.#stdout, stderr: this.#stderr }
     return ended.kind === 'lost'
       ? { kind: 'lost', ...output, code: -1 }
       : { kind: 'ended', ...output, code: ended.code }
