@@ -1,11 +1,23 @@
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { setAddress } from '../../dsl/inventory/set-address.ts'
-import type { Host } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
+import { yes } from '../common/answer.ts'
 import { clusterNamed, hostNamed, layoutOn } from '../common/look-up.ts'
 import { knownHostName, knownKeys } from '../host/ssh/known-hosts.ts'
-import { editedInventory, editInventory } from './members.ts'
+import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
+import { canReplace } from './writable.ts'
+
+interface NewAddress {
+  readonly cluster: string
+  readonly host: string
+  readonly address: string
+}
+
+const newAddress: InventoryEdit<NewAddress> = {
+  fact: ({ host, address }) => `${host} has the address ${address}`,
+  change: (text, { host, address }) => setAddress(text, { host, address }),
+}
 
 export const inventoryAddress = defineAction({
   name: 'inventory.address',
@@ -20,24 +32,39 @@ export const inventoryAddress = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', host: 'host-1', address: '10.1.0.1' },
-  run: async ({ cluster, host: name, address }, context) => {
-    const host = hostNamed(context.inventory, name)
-    const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
-    if (layout.address === host.address) await learnKeys(context, host, address)
-    return editInventory(context, cluster, `${name} has the address ${address}`, (text) =>
-      setAddress(text, { host: name, address }),
-    )
+  preconditions: [
+    ...editPreconditions(newAddress, ['cluster', 'host', 'address']),
+    {
+      name: 'known-hosts-writable',
+      requires: 'The worker can replace the known_hosts file, if that lacks the new address.',
+      inputs: ['cluster', 'host', 'address'],
+      check: async (input, context) => {
+        const learnt = await withLearntKeys(input, context)
+        return learnt ? canReplace(learnt.file) : yes
+      },
+    },
+  ],
+  run: async (input, context) => {
+    const learnt = await withLearntKeys(input, context)
+    if (learnt)
+      await context.files.replace(learnt.file, learnt.text, `${learnt.file}.quorate-${context.run.key}`)
+    return editInventory(newAddress, input, context)
   },
 })
 
-/** Adds the known keys of a host under another address. Source: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
-async function learnKeys({ files, run }: ActionContext, host: Host, address: string): Promise<void> {
+/**
+ * Returns the known_hosts file with the keys of a host under its new address, or `undefined` if it needs no change.
+ * Source: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT.
+ */
+async function withLearntKeys({ cluster, host: name, address }: NewAddress, { inventory }: ActionContext) {
+  const host = hostNamed(inventory, name)
+  if (layoutOn(clusterNamed(inventory, cluster), name).address !== host.address) return undefined
   const { port, knownHosts } = host.ssh
   const text = await readFile(knownHosts, 'utf8')
   const [known, there] = [host.address, address].map((at) => knownKeys(text, at, port))
   const missing = (known ?? []).filter(({ base64 }) => there?.every((key) => key.base64 !== base64))
-  if (missing.length === 0) return
+  if (missing.length === 0) return undefined
   const lines = missing.map(({ type, base64 }) => `${knownHostName(address, port)} ${type} ${base64}\n`)
   const start = text === '' || text.endsWith('\n') ? text : `${text}\n`
-  await files.replace(knownHosts, `${start}${lines.join('')}`, `${knownHosts}.quorate-${run.key}`)
+  return { file: knownHosts, text: `${start}${lines.join('')}` }
 }

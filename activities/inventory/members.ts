@@ -1,17 +1,35 @@
 import { z } from 'zod'
 import { addMember, removeMember, returnHost } from '../../dsl/inventory/change-members.ts'
-import type { Edited } from '../../dsl/inventory/inventory-edit.ts'
 import { setScheme } from '../../dsl/inventory/set-scheme.ts'
-import { type ActionContext, defineAction } from '../action/action.ts'
-import { ActionError } from '../common/failure.ts'
-import { readText } from '../common/text-file.ts'
-import { clusterNamed } from '../common/look-up.ts'
+import { defineAction } from '../action/action.ts'
+import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 
-export const editedInventory = z.strictObject({
-  file: z.string().describe('The inventory file'),
-  changed: z.boolean().describe('The file was changed'),
-  before: z.string().describe('Path of the former file; "" if nothing was changed'),
-})
+const addition: InventoryEdit<Parameters<typeof addMember>[1]> = {
+  fact: ({ member, host }) => `${member} is on ${host}`,
+  change: addMember,
+}
+
+const removal: InventoryEdit<Parameters<typeof removeMember>[1]> = {
+  fact: ({ member }) => `${member} has left`,
+  change: removeMember,
+}
+
+/** What becomes of the host is often known only later, and does not decide whether the member can be taken out. */
+const anyRemoval: InventoryEdit<{ readonly cluster: string; readonly member: string }> = {
+  fact: ({ member }) => `${member} has left`,
+  change: (text, { cluster, member }) =>
+    removeMember(text, { cluster, member, keepHost: true, formerId: '' }),
+}
+
+const returning: InventoryEdit<Parameters<typeof returnHost>[1]> = {
+  fact: ({ host }) => `${host} is a spare`,
+  change: returnHost,
+}
+
+const newScheme: InventoryEdit<Parameters<typeof setScheme>[1]> = {
+  fact: ({ scheme }) => `its scheme is ${scheme}`,
+  change: setScheme,
+}
 
 export const inventoryAdd = defineAction({
   name: 'inventory.add',
@@ -26,10 +44,8 @@ export const inventoryAdd = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
-  run: ({ cluster, member, host }, context) =>
-    editInventory(context, cluster, `${member} is on ${host}`, (text) =>
-      addMember(text, { cluster, member, host }),
-    ),
+  preconditions: editPreconditions(addition, ['cluster', 'member', 'host']),
+  run: (input, context) => editInventory(addition, input, context),
 })
 
 export const inventoryRemove = defineAction({
@@ -54,10 +70,8 @@ export const inventoryRemove = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', member: 'etcd-2' },
-  run: ({ cluster, member, keepHost, formerId }, context) =>
-    editInventory(context, cluster, `${member} has left`, (text) =>
-      removeMember(text, { cluster, member, keepHost, formerId }),
-    ),
+  preconditions: editPreconditions(anyRemoval, ['cluster', 'member']),
+  run: (input, context) => editInventory(removal, input, context),
 })
 
 export const inventoryReturn = defineAction({
@@ -72,8 +86,8 @@ export const inventoryReturn = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', host: 'host-2' },
-  run: ({ cluster, host }, context) =>
-    editInventory(context, cluster, `${host} is a spare`, (text) => returnHost(text, { cluster, host })),
+  preconditions: editPreconditions(returning, ['cluster', 'host']),
+  run: (input, context) => editInventory(returning, input, context),
 })
 
 export const inventoryScheme = defineAction({
@@ -88,30 +102,6 @@ export const inventoryScheme = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', scheme: 'https' },
-  run: ({ cluster, scheme }, context) =>
-    editInventory(context, cluster, `its scheme is ${scheme}`, (text) =>
-      setScheme(text, { cluster, scheme }),
-    ),
+  preconditions: editPreconditions(newScheme, ['cluster', 'scheme']),
+  run: (input, context) => editInventory(newScheme, input, context),
 })
-
-/**
- * Changes the inventory file and keeps the former one. `fact` completes the advice for a file that cannot be edited.
- * The kept file is the one before the run's first change.
- */
-export async function editInventory(
-  { inventory, run, files }: ActionContext,
-  cluster: string,
-  fact: string,
-  change: (text: string) => Edited,
-) {
-  const { file } = inventory
-  clusterNamed(inventory, cluster)
-  const text = await readText(file)
-  const edited = change(text)
-  if (!edited.ok)
-    throw new ActionError(`${file} was not changed: ${edited.message}. Note by hand that ${fact}.`)
-  if (edited.text === text) return { file, changed: false, before: '' }
-  const before = `${file}.quorate-${run.key}`
-  await files.replace(file, edited.text, before)
-  return { file, changed: true, before }
-}

@@ -2,7 +2,12 @@ import { z } from 'zod'
 import { moveMember } from '../../dsl/inventory/move-member.ts'
 import { defineAction } from '../action/action.ts'
 import { checkHost, clusterNamed, hostOfMember } from '../common/look-up.ts'
-import { editedInventory, editInventory } from './members.ts'
+import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
+
+const move: InventoryEdit<{ readonly cluster: string; readonly member: string; readonly host: string }> = {
+  fact: ({ member, host }) => `${member} is on ${host}`,
+  change: (text, { cluster, member, host }) => moveMember(text, { cluster, member, to: host }),
+}
 
 export const inventoryMove = defineAction({
   name: 'inventory.move',
@@ -17,11 +22,11 @@ export const inventoryMove = defineAction({
   }),
   output: editedInventory,
   example: { cluster: 'demo', member: 'etcd-1', host: 'host-4' },
-  run: async ({ cluster: name, member, host }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    hostOfMember(cluster, member)
-    checkHost(cluster, host)
-    const move = (text: string) => moveMember(text, { cluster: name, member, to: host })
-    return editInventory(context, name, `${member} is on ${host}`, move)
+  preconditions: editPreconditions(move, ['cluster', 'member', 'host']),
+  run: async (input, context) => {
+    const cluster = clusterNamed(context.inventory, input.cluster)
+    hostOfMember(cluster, input.member)
+    checkHost(cluster, input.host)
+    return editInventory(move, input, context)
   },
 })
