@@ -29,12 +29,12 @@ test.each([
   ['service.status', { host: 'h1' }, 4, 0],
   ['etcd.backup', {}, 4, 5],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 7, 8],
-  ['service.restart', { host: 'h1' }, 5, 1],
-  ['service.stop', { host: 'h1' }, 12, 1],
+  ['service.restart', { host: 'h1' }, 8, 1],
+  ['service.stop', { host: 'h1' }, 16, 1],
   ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 10, 13],
   ['service.disable', { host: 'h1' }, 1, 1],
   ['service.enable', { host: 'h1' }, 1, 1],
-  ['service.start', { host: 'h1' }, 7, 1],
+  ['service.start', { host: 'h1' }, 11, 1],
 ])('%s with %j sends at most %d commands that read and %d others', async (action, input, reads, others) => {
   commands.mockClear()
   await at.act(action, input)

@@ -66,18 +66,18 @@ export function setElsewhere(
 }
 
 /** Settings that etcd reads only if it has no data yet. */
-const forming: ReadonlySet<string> = new Set([
+export const forming: ReadonlySet<string> = new Set([
   ...['initial-cluster', 'initial-cluster-state', 'initial-cluster-token', 'force-new-cluster'],
   ...['initial-advertise-peer-urls', 'discovery', 'discovery-proxy', 'discovery-fallback', 'discovery-srv'],
   ...['discovery-srv-name', 'discovery-token', 'discovery-endpoints'],
 ])
 
 /** Hides values that may contain a secret. */
-function shown(flag: string, value: string): string {
+export function shown(flag: string, value: string): string {
   return /password|user|token|proxy|^discovery/.test(flag) ? '(a value that is not shown)' : value
 }
 
-function same(flag: string, one: string, other: string): boolean {
+export function same(flag: string, one: string, other: string): boolean {
   if (isBoolean(flag)) return truth(one) === truth(other)
   if (isDuration(flag)) return (nanoseconds(one) ?? one) === (nanoseconds(other) ?? other)
   return one === other

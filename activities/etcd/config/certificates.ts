@@ -3,7 +3,8 @@ import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { certificateProblems, expiryOf, isSignedBy } from '../../host/look/judge-certificate.ts'
 import { textOnHost } from '../../host/look/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type Named, renamedPath, tlsPaths, isTlsPath } from './model-settings.ts'
+import { sideOf } from './member-urls.ts'
+import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } from './model-settings.ts'
 
 /** Settings by flag. */
 type Settings = ReadonlyMap<string, string>
@@ -24,19 +25,34 @@ export async function certificateObstacles(
   { cluster, to, own, model }: Certificates,
   hostNamed: (name: string) => RemoteHost,
 ): Promise<readonly string[]> {
-  if (to.layout.scheme !== 'https') return []
+  const secured = {
+    client: to.layout.scheme === 'https',
+    peer: peersUseTls(
+      to.layout,
+      (to.layout.scheme === model.of.layout.scheme && model.settings) || new Map(),
+    ),
+  }
+  if (!secured.client && !secured.peer) return []
   const [here, there] = [hostNamed(to.name), hostNamed(model.of.name)]
   const settings = await tlsSettingsOn(here, { own, model: model.settings ?? new Map(), from: model.of, to })
   const trusted = {
     client: await workersAuthority(cluster),
     peer: await fileAuthority(there, model.settings?.get('peer-trusted-ca-file')),
   }
-  const sides = (['client', 'peer'] as const).map((side) =>
-    sideObstacles({ side, host: here, address: to.layout.address, settings, authority: trusted[side] }),
-  )
+  const sides = (['client', 'peer'] as const)
+    .filter((side) => secured[side])
+    .map((side) =>
+      sideObstacles({
+        side,
+        host: here,
+        address: sideOf(to.layout, `${side}Port`).address,
+        settings,
+        authority: trusted[side],
+      }),
+    )
   const trust = peerTrust(
     here,
-    settings.get('peer-trusted-ca-file'),
+    secured.peer ? settings.get('peer-trusted-ca-file') : undefined,
     there,
     model.settings?.get('peer-cert-file'),
   )
@@ -61,10 +77,10 @@ async function peerTrust(
 /** Returns the expiry dates of the certificates that etcd on a host uses. */
 export async function certificateExpiries(
   host: RemoteHost,
-  { scheme }: EtcdLayout,
+  layout: EtcdLayout,
   settings: Settings,
 ): Promise<readonly { readonly path: string; readonly endMs: number }[]> {
-  if (scheme !== 'https') return []
+  if (!usesTls(layout, settings)) return []
   const flags = ['cert-file', 'peer-cert-file', 'trusted-ca-file', 'peer-trusted-ca-file']
   const paths = new Set(flags.flatMap((flag) => settings.get(flag) ?? []))
   const ends = await Promise.all(

@@ -1,15 +1,16 @@
-import { type Cluster, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../action/action.ts'
-import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { setElsewhere } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound, settingsIn, withSettings } from './config-file.ts'
 import { movedUrls } from './listen-urls.ts'
-import { quorumMembership } from '../client/membership.ts'
+import { hostOfPeer, quorumMembership } from '../client/membership.ts'
 import { initialClusterText, memberSettings } from './member-settings.ts'
+import { movedMemberUrls, urlsIn } from './member-urls.ts'
 import { tlsSettingsOn } from './certificates.ts'
-import { carriedOver, isTlsPath, type Named } from './model-settings.ts'
+import { carriedOver, isTlsPath, type Named, usesTls } from './model-settings.ts'
 import { type Mounts, mountsOn, pathSeen, refuseUnknownMounts, tlsPathsOnHost } from './mounts.ts'
 import { ownAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
@@ -53,16 +54,18 @@ export async function plannedConfig(cluster: Cluster, asked: ConfigAsked, contex
   const whole = before === undefined
   const copied = model ? await fromModel({ own, model, to, bind, mounts, whole }, context) : {}
   const settings = asChanges(asked.settings)
-  const discovers = Object.entries(settings).some(
-    ([flag, value]) => flag.startsWith('discovery') && value !== null,
-  )
+  const current = whole && model ? model.settings : own
+  const move = { from: source.layout, to: to.layout, sameHost: source.name === to.name }
+  const configured = () =>
+    movedMemberUrls(urlsIn(current.get('initial-advertise-peer-urls')), move, 'peerPort')
   const initialCluster =
-    asked.initialCluster || (discovers ? undefined : await membershipText(cluster, asked, context))
+    asked.initialCluster ||
+    (discovers(asked) ? undefined : await membershipText(cluster, asked, configured(), context))
   const owned = memberSettings({
     member: asked.member,
     layout: to.layout,
     base: source.layout,
-    current: whole && model ? model.settings : own,
+    current,
     mounts,
     state: asked.state,
     bind,
@@ -70,7 +73,35 @@ export async function plannedConfig(cluster: Cluster, asked: ConfigAsked, contex
     token: asked.token || model?.settings.get('initial-cluster-token') || undefined,
   })
   const changes = { ...copied, ...owned, ...settings }
-  return { text: await textWith(here, to.layout, start, changes), format, before }
+  return {
+    text: await textWith(here, to.layout, { ...start, ...afterStop(context) }, changes),
+    format,
+    before,
+  }
+}
+
+/** A recovery stops etcd before it changes settings, so the flags of the present process do not count. */
+const afterStop = ({ quorum }: ActionContext) => ({ stopped: quorum === 'lost' })
+
+export const discovers = ({ settings }: Pick<ConfigAsked, 'settings'>): boolean =>
+  Object.entries(settings).some(([flag, value]) => flag.startsWith('discovery') && value !== '')
+
+/** Returns a host's file before and after a change of settings, and the settings before. Changes nothing. */
+export async function plannedSettings(
+  cluster: Cluster,
+  { host: name, settings }: Pick<ConfigAsked, 'host' | 'settings'>,
+  context: ActionContext,
+) {
+  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+  const former = await readConfig(host, layout)
+  if (former === undefined)
+    throw new RefusedError(
+      `There is no configuration ${layout.config.path} on ${name}. Correct config.path in the inventory.`,
+      { precondition: 'config-editable' },
+    )
+  const known = naming(host, layout, () => settingsIn(formatOf(layout, former), former))
+  const text = await textWith(host, layout, { text: former, ...afterStop(context) }, asChanges(settings))
+  return { layout, former, known, text }
 }
 
 /**
@@ -80,12 +111,12 @@ export async function plannedConfig(cluster: Cluster, asked: ConfigAsked, contex
 export async function textWith(
   host: RemoteHost,
   layout: EtcdLayout,
-  { text, of }: Start,
+  { text, of, stopped }: Start,
   changes: SettingChanges,
 ): Promise<string> {
   const [service, running] = await Promise.all([
     serviceSettings(host, layout),
-    runningSettings(host, layout.dataDir),
+    stopped ? undefined : runningSettings(host, layout.dataDir),
   ])
   const format = formatOf(layout, text)
   const read = of ? new Map<string, Found>() : naming(host, layout, () => settingsFound(format, text))
@@ -94,6 +125,7 @@ export async function textWith(
   if (other.length > 0)
     throw new RefusedError(
       `etcd on ${host.name} already gets ${other.join(', ')} ${way === 'flag' ? 'as a variable' : 'on its command line'}, and refuses to start if ${layout.config.path} sets that too. Remove it there, so that only ${layout.config.path} sets it.`,
+      { precondition: 'config-editable' },
     )
   const without = Object.fromEntries(same.map((flag) => [flag, null]))
   return naming(host, layout, () => withSettings(format, text, { ...changes, ...without }))
@@ -124,6 +156,8 @@ interface Start {
   readonly text: string
   /** The host of the text, if it is not the one to write on. */
   readonly of?: Named
+  /** True if the etcd that runs there now is stopped first. */
+  readonly stopped?: boolean
 }
 
 /**
@@ -136,16 +170,20 @@ function startingText(own: string | undefined, { name, layout }: Named, model: M
       text: format === 'manifest' && model && isManifest(model.text) ? withImageOf(own, model.text) : own,
     }
   if (format !== 'manifest' && model && isManifest(model.text))
-    throw new RefusedError(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`)
+    throw new RefusedError(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`, {
+      precondition: 'config-editable',
+    })
   if (format !== 'manifest' && path.startsWith(kubeletFolder))
-    throw new InputError(
+    throw new RefusedError(
       `${path} on ${name} is in the directory from which the kubelet starts static pods. Name another path as config in the inventory.`,
+      { precondition: 'config-editable' },
     )
   if (model && model.of.layout.config.format === format) return { text: model.text, of: model.of }
   if (format === 'environment' || format === 'yaml') return { text: '', ...(model && { of: model.of }) }
   const kind = { unit: 'systemd unit', script: 'start script', manifest: 'manifest' }[format]
-  throw new InputError(
+  throw new RefusedError(
     `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to start from. Create one that starts etcd.`,
+    { precondition: 'config-editable' },
   )
 }
 
@@ -167,7 +205,9 @@ interface Copying {
 async function fromModel(copying: Copying, context: ActionContext): Promise<SettingChanges> {
   const { own, model, to, bind, whole } = copying
   const copied = [...(whole ? model.settings : carriedOver(own, model.settings, to.layout))]
-  const tls = to.layout.scheme === 'https' ? await tlsFromModel(copying, context) : new Map<string, string>()
+  const tls = usesTls(to.layout, model.settings)
+    ? await tlsFromModel(copying, context)
+    : new Map<string, string>()
   return Object.fromEntries(
     copied.map(([flag, value]) => {
       const path = tls.get(flag)
@@ -193,20 +233,22 @@ async function tlsFromModel({ own, model, to, mounts, whole }: Copying, context:
   )
 }
 
-/** Returns the initial cluster: the current membership, with this member on its new host. */
+export const noMembers = (host: string): string =>
+  `etcd.config.write needs the members of the new cluster on ${host}. Set initialCluster, or a discovery service in settings.`
+
+/**
+ * Returns the initial cluster: the current membership, with this member on its new host. `configured` are its peer URLs
+ * if the membership does not have it.
+ */
 async function membershipText(
   cluster: Cluster,
   { member, host, state }: ConfigAsked,
+  configured: readonly string[],
   context: ActionContext,
 ): Promise<string> {
-  if (state === 'new') {
-    throw new InputError(
-      `etcd.config.write needs the members of the new cluster on ${host}. Set initialCluster, or a discovery service in settings.`,
-    )
-  }
-  const own = peerUrl(layoutOn(cluster, host))
+  if (state === 'new') throw new RefusedError(noMembers(host), { precondition: 'initial-cluster-given' })
   const others = Object.entries(cluster.members).filter(([name]) => name !== member)
-  if (others.length === 0) return initialClusterText({ [member]: own })
+  if (others.length === 0) return initialClusterText({ [member]: configured })
   const { members } = await quorumMembership(
     context.cluster(cluster.name),
     others.map(([, on]) => on),
@@ -215,5 +257,11 @@ async function membershipText(
   const peers = members
     .filter(({ name }) => name !== '' && name !== member)
     .map(({ name, peerUrls }) => [name, peerUrls])
+  const entry =
+    members.find(({ name }) => name === member) ??
+    members.find((each) => each.name === '' && hostOfPeer(cluster, each) === host)
+  const now = (entry && hostOfPeer(cluster, entry)) ?? cluster.members[member] ?? host
+  const move = { from: layoutOn(cluster, now), to: layoutOn(cluster, host), sameHost: now === host }
+  const own = entry ? movedMemberUrls(entry.peerUrls, move, 'peerPort') : configured
   return initialClusterText({ ...Object.fromEntries(peers), [member]: own })
 }

@@ -1,12 +1,17 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../action/action.ts'
-import { InputError } from '../../common/failure.ts'
 import { jobKey } from '../../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { makeCertificates, missingCertificates } from './pod-certificates.ts'
 import { type Place, restoreManifest, writeManifest } from './manifest-write.ts'
-import { formatOf, naming, readConfig, settingsIn } from './config-file.ts'
-import { asChanges, plannedConfig, textWith } from './config-plan.ts'
+import { settingsIn } from './config-file.ts'
+import { plannedConfig, plannedSettings } from './config-plan.ts'
+import {
+  configWritable,
+  initialClusterGiven,
+  memberConfigurable,
+  settingsChangeable,
+} from './preconditions.ts'
 
 const written = z.strictObject({
   path: z.string().describe('The file'),
@@ -19,7 +24,7 @@ const settings = z
 export const configWrite = defineAction({
   name: 'etcd.config.write',
   title: "write etcd's configuration",
-  doc: "Writes the configuration of a member on a host, in the format that the inventory names: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file, or else from the file of `from`. Sets the name, the URLs, the initial cluster, and the directories of data and log as etcd there sees them. Copies from `from` the settings that must not differ between members. For a static pod on a host that has no certificates for etcd, lets kubeadm on a member's host make them. Keeps certificates, the token, all other settings and comments. Keeps a copy of the former file for etcd.config.restore.",
+  doc: "Writes the configuration of a member on a host, in the format that the inventory names: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file, or else from the file of `from`. Sets the name, the URLs, the initial cluster, and the directories of data and log as etcd there sees them. The URLs keep their schemes and further ports; the peer URLs are those of the member in the initial cluster. Copies from `from` the settings that must not differ between members. For a static pod on a host that has no certificates for etcd, lets kubeadm on a member's host make them. Keeps certificates, the token, all other settings and comments. Keeps a copy of the former file for etcd.config.restore.",
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject({
@@ -43,6 +48,7 @@ export const configWrite = defineAction({
   }),
   output: written,
   example: { cluster: 'demo', member: 'etcd-1', from: 'host-1', host: 'host-4' },
+  preconditions: [initialClusterGiven, configWritable, memberConfigurable],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const { text, format, before } = await plannedConfig(cluster, asked, context)
@@ -72,17 +78,10 @@ export const configSet = defineAction({
       .describe('The former values of these settings, without those that were not set'),
   }),
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
+  preconditions: [configWritable, settingsChangeable],
   run: async (asked, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
-    const { path } = layout.config
-    const host = context.host(asked.host)
-    const former = await readConfig(host, layout)
-    if (former === undefined)
-      throw new InputError(
-        `There is no configuration ${path} on ${asked.host}. Correct config.path in the inventory.`,
-      )
-    const known = naming(host, layout, () => settingsIn(formatOf(layout, former), former))
-    const text = await textWith(host, layout, { text: former }, asChanges(asked.settings))
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const { layout, former, known, text } = await plannedSettings(cluster, asked, context)
     const before = [...known].filter(([flag]) => flag in asked.settings)
     const place = { host: asked.host, layout }
     return { ...(await write(context, place, text, former)), before: Object.fromEntries(before) }

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net'
 import { bracketed, comparable, isLoopback } from '../../../dsl/text/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { sideOf } from './member-urls.ts'
 
 /** The host that listen URLs come from, and the host that they are for. */
 export interface Moved {
@@ -14,9 +15,15 @@ export interface Moved {
  * Converts listen URLs for another host. Adds the host's own address and port if none of the URLs includes them. Drops
  * other addresses of the former host.
  */
-export function listenUrls(current: string, moved: Moved, port: 'clientPort' | 'peerPort'): string {
+export function listenUrls(current: string, move: Moved, port: 'clientPort' | 'peerPort'): string {
+  const { scheme } = sideOf(move.to, port)
+  const urls = movedUrls(current, {
+    ...move,
+    from: { ...move.from, scheme: sideOf(move.from, port).scheme },
+    to: { ...move.to, scheme },
+  })
+  const moved = { ...move, to: sideOf(move.to, port) }
   const own = bound(moved).map((host) => `${moved.to.scheme}://${host}:${moved.to[port]}`)
-  const urls = movedUrls(current, moved)
   const served = urls.some((url) => {
     const { host, port: at } = partsOf(url)
     const there =
@@ -24,6 +31,25 @@ export function listenUrls(current: string, moved: Moved, port: 'clientPort' | '
     return there && at === String(moved.to[port])
   })
   return unshared(served ? urls : [...own, ...urls]).join(',')
+}
+
+/** Converts the listen URLs for peers, so that each advertised URL has a listener with its port and scheme. */
+export function peerListenUrls(current: string, moved: Moved, advertised: readonly string[]): string {
+  const wanted = advertised.map(partsOf).filter(({ port }) => port !== undefined)
+  const urls = listenUrls(current, moved, 'peerPort')
+    .split(',')
+    .map((url) => {
+      const { scheme, port } = partsOf(url)
+      const schemes = wanted.filter((each) => each.port === port).map((each) => each.scheme)
+      return schemes.length === 0 || schemes.includes(scheme)
+        ? url
+        : url.replace(scheme, schemes[0] ?? scheme)
+    })
+  const missing = wanted.filter(({ port }) => urls.every((url) => partsOf(url).port !== port))
+  const added = missing.flatMap(({ scheme, port }) =>
+    bound(moved).map((host) => `${scheme}://${host}:${port}`),
+  )
+  return [...new Set([...urls, ...added])].join(',')
 }
 
 /** Converts listen URLs for another host. */
@@ -40,6 +66,10 @@ export function movedUrls(current: string, moved: Moved): readonly string[] {
     .flatMap((url) => {
       const { scheme, host, port } = partsOf(url)
       if (port === undefined) return [url]
+      if (from.clientAddress !== undefined && host === bracketed(from.clientAddress) && !isLoopback(host))
+        return bound({ ...moved, to: sideOf(to, 'clientPort') }).map(
+          (at) => `${scheme}://${at}:${ports.get(port) ?? port}`,
+        )
       const own =
         host === bracketed(from.address) ||
         (isIP(from.address) === 0 && !isEverywhere(host) && !isLoopback(host))

@@ -1,9 +1,21 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
+import type { ActionContext, Precondition } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'
 import { whyLogElsewhere } from './log-place.ts'
 import { settingsAsWritten } from './settings-on-host.ts'
+
+export const logInPlace: Precondition<{ readonly cluster: string; readonly host: string }> = {
+  name: 'log-in-place',
+  requires: 'The member on the host keeps its write-ahead log where the inventory says.',
+  inputs: ['cluster', 'host'],
+  check: async ({ cluster: name, host }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const why = memberOn(cluster, host) === undefined ? '' : await differenceOn(context, cluster, host)
+    return why === '' ? yes : no(why)
+  },
+}
 
 /**
  * Throws `RefusedError` if a member keeps its write-ahead log in another directory than the inventory says. Quorate
@@ -18,7 +30,8 @@ export async function refuseLogElsewhere(
   const members = Object.values(cluster.members).filter((host) => hosts.includes(host))
   const all = await Promise.all(members.map((host) => differenceOn(context, cluster, host)))
   const reasons = all.filter((why) => why !== '')
-  if (reasons.length > 0) throw new RefusedError([...reasons, 'Nothing was changed.'].join(' '))
+  if (reasons.length > 0)
+    throw new RefusedError([...reasons, 'Nothing was changed.'].join(' '), { precondition: 'log-in-place' })
 }
 
 /**

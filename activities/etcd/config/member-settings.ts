@@ -1,5 +1,6 @@
-import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { listenUrls } from './listen-urls.ts'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { listenUrls, peerListenUrls } from './listen-urls.ts'
+import { movedMemberUrls, urlsIn } from './member-urls.ts'
 import { type Mounts, pathSeen } from './mounts.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
 
@@ -28,16 +29,26 @@ interface MemberSettings {
  */
 export function memberSettings(settings: MemberSettings): SettingChanges {
   const { member, layout, base, current, initialCluster, state, token, bind = [], mounts } = settings
-  const listen = (flag: string, port: 'clientPort' | 'peerPort') =>
-    listenUrls(current.get(flag) ?? '', { from: base, to: layout, bind }, port)
+  const move = { from: base, to: layout, bind, sameHost: base === layout }
+  const listed = urlsIn(initialCluster).flatMap((each) =>
+    each.startsWith(`${member}=`) ? [each.slice(member.length + 1)] : [],
+  )
+  const peerUrls =
+    listed.length > 0
+      ? listed
+      : movedMemberUrls(urlsIn(current.get('initial-advertise-peer-urls')), move, 'peerPort')
+  // The inventory says with which scheme clients reach the member.
+  const clientUrls = movedMemberUrls(urlsIn(current.get('advertise-client-urls')), move, 'clientPort').map(
+    (url) => (url.endsWith(`:${layout.clientPort}`) ? url.replace(/^https?:/, `${layout.scheme}:`) : url),
+  )
   return {
     name: member,
     'data-dir': pathSeen(mounts, layout.dataDir),
     'wal-dir': layout.walDir === undefined ? null : pathSeen(mounts, layout.walDir),
-    'listen-peer-urls': listen('listen-peer-urls', 'peerPort'),
-    'listen-client-urls': listen('listen-client-urls', 'clientPort'),
-    'initial-advertise-peer-urls': peerUrl(layout),
-    'advertise-client-urls': clientUrl(layout),
+    'listen-peer-urls': peerListenUrls(current.get('listen-peer-urls') ?? '', move, peerUrls),
+    'listen-client-urls': listenUrls(current.get('listen-client-urls') ?? '', move, 'clientPort'),
+    'initial-advertise-peer-urls': peerUrls.join(','),
+    'advertise-client-urls': [...new Set(clientUrls)].join(','),
     ...(initialCluster !== undefined && { 'initial-cluster': initialCluster, ...noDiscovery }),
     'initial-cluster-state': state,
     ...(token !== undefined && { 'initial-cluster-token': token }),

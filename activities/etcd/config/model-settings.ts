@@ -28,15 +28,27 @@ const ofTheCluster = [
   ...['max-txn-ops', 'max-learners', 'auth-token', 'auth-token-ttl', 'bcrypt-cost', 'feature-gates'],
 ] as const
 
-/** Returns the shared settings that the model has and the host lacks. Includes TLS settings only for https. */
+/** Returns true if the peers of a member with these settings use TLS. They may differ in that from its clients. */
+export function peersUseTls(
+  { scheme, peerScheme = scheme }: EtcdLayout,
+  settings: ReadonlyMap<string, string>,
+): boolean {
+  return (settings.get('listen-peer-urls') ?? `${peerScheme}:`).includes('https:')
+}
+
+/** Returns true if the clients or the peers of a member use TLS. */
+export const usesTls = (layout: EtcdLayout, settings: ReadonlyMap<string, string>): boolean =>
+  layout.scheme === 'https' || peersUseTls(layout, settings)
+
+/** Returns the shared settings that the model has and the host lacks. Includes TLS settings only if TLS is used. */
 export function carriedOver(
   own: ReadonlyMap<string, string>,
   model: ReadonlyMap<string, string>,
-  { scheme }: EtcdLayout,
+  layout: EtcdLayout,
 ): ReadonlyMap<string, string> {
   const flags: readonly string[] = [
     ...ofTheCluster,
-    ...(scheme === 'https' ? [...tlsPaths, ...tlsRules] : []),
+    ...(usesTls(layout, model) ? [...tlsPaths, ...tlsRules] : []),
   ]
   const wanted = flags.filter((flag) => model.has(flag) && !own.has(flag))
   return new Map(wanted.map((flag) => [flag, model.get(flag) ?? '']))

@@ -80,5 +80,6 @@ export async function refuseUnknownMounts({ host, layout, settings }: Configured
   if (code === 0) return
   throw new RefusedError(
     `${layout.config.path} on ${host.name} sets data-dir to ${seen}, and that host has no such directory. etcd probably runs in a container, where ${layout.dataDir} has another path. Write that path under etcd.mounts in the inventory ("${layout.dataDir}: ${seen}"), or correct data-dir.`,
+    { precondition: 'config-editable' },
   )
 }

@@ -1,5 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { isLoopback } from '../../../dsl/text/address.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Resolves a name to addresses of the host itself: at most one for IPv4 and one for IPv6. */
@@ -11,6 +12,13 @@ export async function ownAddresses(host: RemoteHost, name: string): Promise<read
   const found = stdout.split('\n')
   const first = (family: number) => found.find((address) => isIP(address) === family)
   return [first(4), first(6)].filter((address) => address !== undefined)
+}
+
+/** Returns true if a host is seen to have an address, or one that a name resolves to. `main` is its known address. */
+export async function isOwnAddress(host: RemoteHost, name: string, main: string): Promise<boolean> {
+  if (isLoopback(name)) return isLoopback(main)
+  if (isIP(name) === 0) return (await ownAddresses(host, name)).length > 0
+  return (await host.exec({ reads: true, argv: ['sh', '-c', script, 'sh', name, name] })).stdout !== ''
 }
 
 /**

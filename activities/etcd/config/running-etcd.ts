@@ -9,9 +9,14 @@ export async function runningSettings(
   host: RemoteHost,
   dataDir: string,
 ): Promise<ReadonlyMap<string, Found> | undefined> {
-  const argv = ['sh', '-c', findScript, 'sh', dataDir]
+  const argv = ['sh', '-c', `${etcdProcess}! find_etcd "$1" || print_settings`, 'sh', dataDir]
   const { stdout } = await host.exec({ reads: true, prints: 'data', argv, privileged: true })
-  const lines = stdout.split('\n').filter(Boolean)
+  return processSettings(stdout)
+}
+
+/** Parses the output of `print_settings`. Returns `undefined` if it is empty. */
+export function processSettings(output: string): ReadonlyMap<string, Found> | undefined {
+  const lines = output.split('\n').filter(Boolean)
   if (lines.length === 0) return undefined
   const ofKind = (kind: string) => lines.filter((line) => line.startsWith(kind)).map((line) => line.slice(1))
   return startedWith(ofKind('-'), ofKind('+'))
@@ -53,20 +58,24 @@ export function flagsIn(
   })
 }
 
-/** Argument: data directory. Prints each argument of the process after `-`, and each variable after `+`. */
-const findScript = String.raw`
-[ -d /proc/self/fd ] || exit 0
-db=$1/member/snap/db
-[ -e "$db" ] || exit 0
-for process in /proc/[0-9]*; do
-  case $(readlink "$process/exe" 2>/dev/null) in */etcd | */etcd" (deleted)") ;; *) continue ;; esac
-  for fd in "$process"/fd/*; do
-    [ "$fd" -ef "$db" ] || continue
-    tr '\n\0' ' \n' <"$process/cmdline" | sed '1d; s/^/-/'
-    tr '\n\0' ' \n' <"$process/environ" | sed -n 's/^ETCD_/+ETCD_/p'
-    echo .
-    exit 0
+/**
+ * Shell functions. `find_etcd DATA-DIRECTORY` sets `$process` to the directory in /proc of the etcd that uses the data.
+ * `print_settings` prints each argument of that process after `-`, and each variable after `+`.
+ */
+export const etcdProcess = String.raw`
+find_etcd() {
+  db=$1/member/snap/db
+  [ -d /proc/self/fd ] && [ -e "$db" ] || return 1
+  for process in /proc/[0-9]*; do
+    { read -r name <"$process/comm"; } 2>/dev/null || continue
+    case $name in etcd | etcd[!a-z]*) ;; *) continue ;; esac
+    for fd in "$process"/fd/*; do [ "$fd" -ef "$db" ] && return 0; done
   done
-done
-exit 0
+  return 1
+}
+print_settings() {
+  tr '\n\0' ' \n' <"$process/cmdline" | sed '1d; s/^/-/'
+  tr '\n\0' ' \n' <"$process/environ" | sed -n 's/^ETCD_/+ETCD_/p'
+  echo .
+}
 `

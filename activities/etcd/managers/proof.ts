@@ -1,4 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { type DataDirectories, dataDirectories } from '../../host/files/data-directories.ts'
 import { portsSeenFrom, type PortState } from '../../host/look/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -19,11 +20,11 @@ export async function serviceFacts(
   layout: EtcdLayout,
   directories?: DataDirectories,
 ): Promise<ServiceFacts> {
-  const { address, clientPort, peerPort } = layout
+  const { address, clientAddress = address, clientPort, peerPort } = layout
   const [service, [client = 'unknown', peer = 'unknown'], { inPlace }] = await Promise.all([
     serviceState(host, layout),
     portsSeenFrom(host, [
-      { address, port: clientPort },
+      { address: clientAddress, port: clientPort },
       { address, port: peerPort },
     ]),
     directories ?? dataDirectories(host, layout),
@@ -33,14 +34,27 @@ export async function serviceFacts(
 
 const openness = { yes: 'open', no: 'closed', unknown: 'unknown' } as const
 
-/** Returns the signs that etcd still runs, as a list for a sentence, or "" if there are none. */
-export function whyNotStopped({ service, clientPort, peerPort, dataDir }: ServiceFacts): string {
+/**
+ * Answers whether etcd is stopped. The word of the service manager is not enough: the database or both ports must confirm
+ * it. The reason is a clause. Pure.
+ */
+export function isStopped({ service, clientPort, peerPort, dataDir }: ServiceFacts): Answer {
   const signs = [
     service === 'running' && 'the service manager says that it runs',
     service === 'restarting' && 'the service manager is about to start it again',
     clientPort === 'open' && 'its client port takes connections',
     peerPort === 'open' && 'its peer port takes connections',
     dataDir === 'open' && 'a process has its database open',
-  ]
-  return signs.filter(Boolean).join(', ')
+  ].filter(Boolean)
+  if (signs.length > 0) return no(signs.join(', '))
+  if (dataDir !== 'unknown' || (clientPort === 'closed' && peerPort === 'closed')) return yes
+  return unknown(
+    'it is unknown whether it still runs, because neither its ports nor its database could be tested',
+  )
+}
+
+/** Returns the reason why etcd is not known to be stopped, as a clause, or "". */
+export function whyNotStopped(facts: ServiceFacts): string {
+  const answer = isStopped(facts)
+  return answer.is === 'yes' ? '' : answer.why
 }

@@ -192,5 +192,7 @@ export async function refuseStaticPod(
   if (config.format === 'manifest') return
   const text = await readConfig(host, { config }).catch(() => undefined)
   if (text !== undefined && isManifest(text))
-    throw new RefusedError(`${config.path} on ${host.name}: ${notWritten}`)
+    throw new RefusedError(`${config.path} on ${host.name}: ${notWritten}`, {
+      precondition: 'service-manager-right',
+    })
 }

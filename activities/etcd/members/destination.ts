@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../action/action.ts'
+import { outlookOf } from '../../binary/match.ts'
 import { dataDirectories } from '../../host/files/data-directories.ts'
+import { canCreateLog } from '../../host/files/places.ts'
 import { logApart, whyNotAlike } from '../../host/files/names.ts'
 import { attempt } from '../../common/failure.ts'
 import { clockOffset, diskUsage, hostFacts } from '../../host/look/facts.ts'
@@ -14,9 +16,9 @@ import { certificateObstacles } from '../config/certificates.ts'
 import { missingCertificates } from '../config/pod-certificates.ts'
 import { readMember, readSettings } from '../config/settings-on-host.ts'
 import { valuesOf } from '../settings/settings-text.ts'
-import { startObstacles } from '../config/start-obstacles.ts'
 import { tlsPathsOnHost } from '../config/mounts.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
+import { startObstacles } from './start-obstacles.ts'
 import { hostsOf } from '../client/pool.ts'
 
 export const destinationCheck = defineAction({
@@ -33,6 +35,18 @@ export const destinationCheck = defineAction({
       .boolean()
       .default(false)
       .describe('True if a new member joins there. The named member then stays, and is only the model'),
+    replacing: z
+      .boolean()
+      .default(false)
+      .describe(
+        'True if the new member replaces the one on that host, whose data and ports then do not count',
+      ),
+    matching: z
+      .boolean()
+      .default(false)
+      .describe(
+        "True if the run gives the host the member's version of etcd where that is possible (etcd.binary.match)",
+      ),
     without: z
       .array(z.string())
       .default([])
@@ -49,6 +63,7 @@ export const destinationCheck = defineAction({
     dataBytes: z.int().describe("Size of the member's current data directory"),
     freeBytes: z.int().describe('Free disk space on the host'),
     version: z.string().describe('Version of etcd on the host; "" if it has none'),
+    otherVersion: z.boolean().describe('With `matching`: true if the host needs etcd.binary.match'),
     system: z.string().describe('Operating system and architecture, such as "Linux x86_64"'),
     clockSkewMs: z.int().describe("The host's clock minus that of the member's current host"),
     leftovers: z
@@ -61,23 +76,32 @@ export const destinationCheck = defineAction({
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const from = hostOfMember(cluster, asked.member)
     layoutOn(cluster, asked.host)
-    if (Object.values(cluster.members).includes(asked.host)) return takenAlready(cluster, asked.host)
+    if (memberOn(cluster, asked.host) !== undefined && !asked.replacing)
+      return takenAlready(cluster, asked.host)
     const peers = Object.values(cluster.members).filter(
-      (host) => (asked.joining || host !== from) && !asked.without.includes(host),
+      (host) => (asked.joining || host !== from) && host !== asked.host && !asked.without.includes(host),
     )
-    const { freeFactor, member } = asked
+    const { freeFactor, member, joining, replacing } = asked
     const others = hostsOf(cluster).filter((host) => host !== from && host !== asked.host)
-    const [destination, silent] = await Promise.all([
-      gather(cluster, { member, from, to: asked.host, peers }, context),
+    const [destination, silent, outlook] = await Promise.all([
+      gather(cluster, { member, from, to: asked.host, peers, joining, replacing }, context),
       asked.joining ? [] : silentOf(cluster, others, context),
+      asked.matching ? outlookOf(context, { cluster: cluster.name, host: asked.host, from }) : undefined,
     ])
-    const problems = judgeDestination({ ...destination, silent, member, freeFactor })
+    const problems = judgeDestination({
+      ...destination,
+      silent,
+      member,
+      freeFactor,
+      ...(outlook && { outlook }),
+    })
     return {
       ok: problems.length === 0,
       problems: [...problems],
       dataBytes: destination.dataBytes,
       freeBytes: destination.facts.freeBytes,
       version: destination.facts.etcd ?? '',
+      otherVersion: outlook?.changes === true,
       system: destination.facts.system,
       clockSkewMs: destination.clockSkewMs,
       leftovers: [...destination.leftovers],
@@ -88,7 +112,7 @@ export const destinationCheck = defineAction({
 function takenAlready({ name, members }: Cluster, host: string) {
   const problem = `${host} already runs ${memberOn({ members }, host)} of ${name}. Choose a host without a member, such as a spare.`
   const unknown = { dataBytes: 0, freeBytes: 0, version: '', system: '', clockSkewMs: 0, leftovers: [] }
-  return { ok: false, problems: [problem], ...unknown }
+  return { ok: false, problems: [problem], otherVersion: false, ...unknown }
 }
 
 interface Move {
@@ -97,6 +121,8 @@ interface Move {
   readonly to: string
   /** The hosts of the other members. The new host must be able to connect to them, and they to it. */
   readonly peers: readonly string[]
+  readonly joining: boolean
+  readonly replacing: boolean
 }
 
 /** Returns the hosts that answer neither over SSH nor on their client port. */
@@ -122,22 +148,22 @@ type Gathered = Omit<Destination, 'member' | 'freeFactor' | 'silent'>
 
 async function gather(
   cluster: Cluster,
-  { member, from, to, peers }: Move,
+  { member, from, to, peers, joining, replacing }: Move,
   context: ActionContext,
 ): Promise<Gathered> {
   const [there, here] = [layoutOn(cluster, to), layoutOn(cluster, from)]
   const [target, source] = [context.host(to), context.host(from)]
-  const { address, clientPort, peerPort } = there
+  const { address, clientAddress = address, clientPort, peerPort } = there
   const [facts, sourceFacts, dataBytes, dirs, ports, ownClock, sourceClock, settings, sourceMember] =
     await Promise.all([
       hostFacts(target, there),
       hostFacts(source, here),
       diskUsage(source, here.dataDir),
       dataDirectories(target, there),
-      portsSeenFrom(
-        target,
-        [clientPort, peerPort].map((port) => ({ address, port })),
-      ),
+      portsSeenFrom(target, [
+        { address: clientAddress, port: clientPort },
+        { address, port: peerPort },
+      ]),
       clockOffset(target),
       clockOffset(source),
       readSettings(target, there),
@@ -151,6 +177,20 @@ async function gather(
   const model = { of: { name: from, layout: here }, settings: sourceSettings }
   const named = { name: to, layout: there }
   const hostNamed = (name: string) => context.host(name)
+  const certificatesMade = await missingCertificates(
+    cluster,
+    to,
+    settings ?? sourceSettings ?? new Map(),
+    hostNamed,
+  )
+  const certificates = certificatesMade
+    ? []
+    : await certificateObstacles({ cluster, to: named, own: settings, model }, hostNamed)
+  const ignored = [
+    ...(certificatesMade || certificates.length > 0 ? (['certificate'] as const) : []),
+    ...(facts.etcd === sourceFacts.etcd ? [] : (['program', 'refused-setting'] as const)),
+  ]
+  const newLog = joining ? await canCreateLog(target, there) : undefined
   return {
     host: to,
     from,
@@ -158,18 +198,16 @@ async function gather(
     facts,
     sourceFacts,
     dataBytes,
-    ports,
-    ...(dirs.inPlace && { inPlace: dirs.inPlace }),
-    logs: unlike === '' ? [] : [unlike],
+    ports: replacing && dirs.inPlace?.open === 'yes' ? [] : ports,
+    ...(dirs.inPlace && !replacing && { inPlace: dirs.inPlace }),
+    logs: [...(unlike === '' ? [] : [unlike]), ...(newLog && newLog.is !== 'yes' ? [newLog.why] : [])],
     ...(await logRoom({ host: source, layout: here }, { host: target, layout: there })),
     leftovers: dirs.aside.map(({ path }) => path),
     configuration: [
       ...sourceMember.differences,
-      ...(await startObstacles(cluster, { member, from, to }, canListen, context)),
+      ...(await startObstacles(cluster, { member, from, to, canListen, ignored }, context)),
     ],
-    certificates: (await missingCertificates(cluster, to, settings ?? sourceSettings ?? new Map(), hostNamed))
-      ? []
-      : await certificateObstacles({ cluster, to: named, own: settings, model }, hostNamed),
+    certificates,
     clockSkewMs: ownClock.ms - sourceClock.ms,
     clockWithinMs: Math.ceil(ownClock.withinMs + sourceClock.withinMs),
     ways: await connections(cluster, { to, peers }, hasEtcd && ports[1] === 'closed', context),

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../action/action.ts'
+import { answerOf } from '../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
@@ -31,21 +32,26 @@ export const downgrade = defineAction({
     changed: z.boolean().describe('True if this step has changed it'),
   }),
   example: { cluster: 'demo', action: 'enable', version: '3.5.35' },
-  run: async ({ cluster, action, version }, context) => {
-    if (action !== 'cancel' && version === '')
-      throw new RefusedError(`The action "${action}" needs a version.`)
-    const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`
-    const { endpoint, downgradeTo: before } = await currentDowngrade(context, cluster)
+  preconditions: [
+    {
+      name: 'downgrade-possible',
+      requires:
+        'A version is given, a member of 3.6 or later answers, and no downgrade to another version is enabled.',
+      inputs: ['cluster', 'action', 'version'],
+      onAnyHost: true,
+      establishedBy: ['etcd.downgrade', 'service.start', 'service.startTogether', 'service.restart'],
+      check: (asked, context) => answerOf(() => plannedDowngrade(asked, context)),
+    },
+  ],
+  run: async (asked, context) => {
+    const { cluster, action } = asked
+    const { endpoint, downgradeTo: before, target } = await plannedDowngrade(asked, context)
     const options = { timeoutMs: answerMs, signal: context.signal }
     if (action === 'validate') {
       if (before !== target) await endpoint.downgrade(action, target, options)
       return { downgradeTo: before, changed: false }
     }
     if (before === target) return { downgradeTo: before, changed: false }
-    if (action === 'enable' && before !== '')
-      throw new RefusedError(
-        `A downgrade of ${cluster} to ${before} is already enabled. Finish or cancel it first.`,
-      )
     try {
       await endpoint.downgrade(action, target, options)
     } catch (error) {
@@ -55,6 +61,26 @@ export const downgrade = defineAction({
     return { downgradeTo: target, changed: true }
   },
 })
+
+interface Asked {
+  readonly cluster: string
+  readonly action: 'validate' | 'enable' | 'cancel'
+  readonly version: string
+}
+
+async function plannedDowngrade({ cluster, action, version }: Asked, context: ActionContext) {
+  if (action !== 'cancel' && version === '')
+    throw new RefusedError(`The action "${action}" needs a version.`, { precondition: 'downgrade-possible' })
+  const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`
+  const current = await currentDowngrade(context, cluster)
+  const { downgradeTo } = current
+  if (action === 'enable' && downgradeTo !== '' && downgradeTo !== target)
+    throw new RefusedError(
+      `A downgrade of ${cluster} to ${downgradeTo} is already enabled. Finish or cancel it first.`,
+      { precondition: 'downgrade-possible' },
+    )
+  return { ...current, target }
+}
 
 interface Current {
   /** The member to send the call to: the leader if possible. */
@@ -77,6 +103,7 @@ async function currentDowngrade(context: ActionContext, name: string): Promise<C
   if (!first) {
     throw new RefusedError(
       `No reachable member of ${name} runs 3.6 or later, and earlier versions do not report downgrades. ${seen.problems.join(' ')}`.trim(),
+      { precondition: 'downgrade-possible' },
     )
   }
   return {

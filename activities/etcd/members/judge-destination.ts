@@ -1,4 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Answer } from '../../common/answer.ts'
 import type { DataDirectory } from '../../host/files/data-directories.ts'
 import type { HostFacts } from '../../host/look/facts.ts'
 import type { PortState } from '../../host/look/ports.ts'
@@ -11,6 +12,8 @@ export interface Destination {
   readonly layout: EtcdLayout
   readonly facts: HostFacts
   readonly sourceFacts: HostFacts
+  /** What `etcd.binary.match` would do, if the run uses it. */
+  readonly outlook?: { readonly changes: boolean; readonly answer: Answer }
   readonly dataBytes: number
   readonly freeFactor: number
   readonly inPlace?: DataDirectory
@@ -48,6 +51,7 @@ interface Connection {
 /** Returns the problems of a move, one sentence each with what to do. Pure. */
 export function judgeDestination(seen: Destination): readonly string[] {
   return [
+    ...system(seen),
     ...programs(seen),
     ...directories(seen),
     ...disk(seen),
@@ -60,14 +64,18 @@ export function judgeDestination(seen: Destination): readonly string[] {
   ]
 }
 
-function programs({ host, from, layout, facts, sourceFacts }: Destination): readonly string[] {
+function system({ host, from, facts, sourceFacts }: Destination): readonly string[] {
+  if (facts.system === sourceFacts.system) return []
+  return [
+    `${host} is ${facts.system} and ${from} is ${sourceFacts.system}. Data can only move between hosts with the same system.`,
+  ]
+}
+
+function programs({ host, from, layout, facts, sourceFacts, outlook }: Destination): readonly string[] {
+  if (outlook && outlook.answer.is !== 'yes') return [outlook.answer.why]
+  if (outlook?.changes) return []
   const needed = (['etcd', 'etcdctl', 'etcdutl'] as const).filter((name) => sourceFacts[name] !== undefined)
   return [
-    ...(facts.system === sourceFacts.system
-      ? []
-      : [
-          `${host} is ${facts.system} and ${from} is ${sourceFacts.system}. Data can only move between hosts with the same system.`,
-        ]),
     ...(sourceFacts.etcd === undefined
       ? [
           `${from} has no etcd in ${layout.binDir}, so the versions cannot be compared. Correct binDir in the inventory.`,
@@ -87,7 +95,8 @@ function programs({ host, from, layout, facts, sourceFacts }: Destination): read
 function directories({ host, layout, inPlace, facts, log, logs }: Destination): readonly string[] {
   const owner = inPlace?.identity ? ` of member ${inPlace.identity.memberId}` : ''
   return [
-    ...(inPlace && !inPlace.empty
+    ...(inPlace?.unreadable === undefined ? [] : [inPlace.unreadable]),
+    ...(inPlace && !inPlace.empty && inPlace.unreadable === undefined
       ? [
           `${host} already has a data directory${owner} at ${layout.dataDir}. Set it aside or choose another host.`,
         ]

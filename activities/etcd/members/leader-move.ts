@@ -1,12 +1,14 @@
 import { z } from 'zod'
 import { leaderMoved } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { EtcdError } from '../client/errors.ts'
 import { inspectCluster } from '../look/inspect.ts'
 import type { Inspection, MemberView } from '../look/inspection.ts'
+import { ofTheMembership } from '../service/membership-needs.ts'
 
 export const leaderMove = defineAction({
   name: 'etcd.leader.move',
@@ -26,6 +28,18 @@ export const leaderMove = defineAction({
   }),
   example: { cluster: 'demo', from: 'etcd-1' },
   foresees: ({ from }, model) => (model.leader === from ? leaderMoved(model, '') : model),
+  preconditions: [
+    {
+      name: 'successor-exists',
+      requires: 'If the member leads, another voter is healthy.',
+      inputs: ['cluster', 'from'],
+      ...ofTheMembership,
+      check: async ({ cluster, from }, context) => {
+        const seen = await look(cluster, context)
+        return seen.leader !== from || successor(seen, from) ? yes : no(noSuccessor(cluster, seen))
+      },
+    },
+  ],
   run: async ({ cluster, from }, context) => {
     hostOfMember(clusterNamed(context.inventory, cluster), from)
     const seen = await look(cluster, context)
@@ -45,6 +59,9 @@ function successor(seen: Inspection, but: string): MemberView | undefined {
   return candidates.toSorted((a, b) => b.appliedIndex - a.appliedIndex || (a.name < b.name ? -1 : 1))[0]
 }
 
+const noSuccessor = (cluster: string, { problems }: Inspection): string =>
+  `${cluster} has no other healthy member that could lead. ${problems.join(' ')}`.trim()
+
 async function handOver(
   cluster: string,
   seen: Inspection,
@@ -52,10 +69,7 @@ async function handOver(
   context: ActionContext,
 ): Promise<void> {
   const to = successor(seen, from)
-  if (!to)
-    throw new RefusedError(
-      `${cluster} has no other healthy member that could lead. ${seen.problems.join(' ')}`,
-    )
+  if (!to) throw new RefusedError(noSuccessor(cluster, seen), { precondition: 'successor-exists' })
   const leading = context.cluster(cluster).endpoint(seen.byName[from]?.host ?? '')
   try {
     await leading.moveLeader(to.id, { signal: context.signal })

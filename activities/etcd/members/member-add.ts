@@ -1,12 +1,13 @@
 import { z } from 'zod'
 import { memberAdded } from '../../../dsl/inventory/cluster-model.ts'
-import { type Cluster, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import type { EtcdMember } from '../client/answers.ts'
-import { nameOrId } from '../client/membership.ts'
+import { hostOfPeer, nameOrId } from '../client/membership.ts'
 import { initialClusterText } from '../config/member-settings.ts'
+import { newPeerUrl } from '../config/member-urls.ts'
 import { guardAddition } from '../guard/guard.ts'
 import {
   changeMembership,
@@ -15,11 +16,13 @@ import {
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
+import { ofTheMembership } from '../service/membership-needs.ts'
+import { peerUrlList } from './peer-url-list.ts'
 
 export const memberAdd = defineAction({
   name: 'etcd.member.add',
   title: 'add a member',
-  doc: 'Adds a member with the peer URL of a host to the membership. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used.',
+  doc: 'Adds a member with the peer URL of a host to the membership. The URL has the scheme of the other peers. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used.',
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({
@@ -30,11 +33,14 @@ export const memberAdd = defineAction({
       .boolean()
       .default(true)
       .describe('Add it as a learner, which must be promoted before it votes'),
+    peerUrls: peerUrlList.describe(
+      'Its peer URLs, such as those of the member that it replaces on the same host; none by default',
+    ),
   }),
   output: z.strictObject({
     id: z.string().describe('ID of the added member, lower-case hex'),
     member: z.string().describe('The name of the new member'),
-    peerUrl: z.string().describe('Its peer URL'),
+    peerUrl: z.string().describe('Its first peer URL'),
     initialCluster: z
       .string()
       .describe('The initial cluster that it must be started with: names and peer URLs of all members'),
@@ -45,86 +51,107 @@ export const memberAdd = defineAction({
   timeoutMs: 120_000,
   takes: ({ cluster }) => ({ cluster, by: 'member' }),
   foresees: ({ member: name, host, learner }, model) => memberAdded(model, { name, host, learner }),
-  run: async ({ cluster, member, host, learner }, context) => {
-    const voices = voicesBut(context, cluster, member)
-    const wanted = { member, learner, url: peerUrl(layoutOn(voices.cluster, host)) }
-    const before = (await membershipNow(voices)).members
-    const own = adoptable(before, wanted, voices.cluster)
-    refuseUnstarted(before.filter((other) => other !== own))
+  preconditions: [
+    {
+      name: 'member-addable',
+      requires: 'No member has the name or a peer URL of the new one, and all other members have started.',
+      inputs: ['cluster', 'member', 'host', 'learner', 'peerUrls'],
+      ...ofTheMembership,
+      check: async (asked, context) => {
+        const { why } = await plannedAddition(asked, context)
+        return why === undefined ? yes : no(why)
+      },
+    },
+  ],
+  run: async (asked, context) => {
+    const { voices, before, wanted, own, why } = await plannedAddition(asked, context)
+    if (why !== undefined) throw new RefusedError(why, { precondition: 'member-addable' })
     if (own) return output(own, before, wanted, true)
-    await guardAddition(context, { cluster, member, learner })
+    await guardAddition(context, { cluster: asked.cluster, member: asked.member, learner: asked.learner })
     const { added, members } = await addedBy(voices, wanted)
     return output(added, members, wanted, false)
   },
 })
 
+interface Addition {
+  readonly cluster: string
+  readonly member: string
+  readonly host: string
+  readonly learner: boolean
+  readonly peerUrls: readonly string[]
+}
+
 interface Wanted {
   readonly member: string
-  readonly url: string
+  readonly urls: readonly string[]
   readonly learner: boolean
 }
 
-/**
- * Returns the member that an earlier attempt has added, if it has not started. Refuses any other member with that URL
- * or name.
- */
-function adoptable(
-  members: readonly EtcdMember[],
-  { member, url, learner }: Wanted,
-  { name }: Cluster,
-): EtcdMember | undefined {
-  const holder = members.find(({ peerUrls }) => peerUrls.includes(url))
-  if (members.some((other) => other.name === member && other !== holder)) {
-    throw new RefusedError(
-      `${name} already has a member ${member}, at ${members.find((other) => other.name === member)?.peerUrls.join(', ')}. Choose another name, or remove that member first.`,
-    )
-  }
-  if (!holder) return undefined
-  if (holder.name === '' && holder.isLearner === learner) return holder
-  throw new RefusedError(
-    holder.name === ''
-      ? `A ${holder.isLearner ? 'learner' : 'voter'} (${holder.id}) with the peer URL ${url} was already added to ${name} and never started. Withdraw it first.`
-      : `${url} is already the peer URL of ${holder.name}.`,
+/** `own` is the member with one of the URLs. Without a reason against the addition, an earlier attempt has added it. */
+async function plannedAddition(
+  { cluster, member, host, learner, peerUrls }: Addition,
+  context: ActionContext,
+) {
+  const voices = voicesBut(context, cluster, member)
+  const layout = layoutOn(voices.cluster, host)
+  const before = (await membershipNow(voices)).members
+  const ofPeers = before.flatMap((other) => other.peerUrls)
+  // The member has no name before its start, so one of its URLs must tell its host.
+  const tellsHost = hostOfPeer(voices.cluster, { peerUrls: [...peerUrls] }) === host
+  const urls = tellsHost ? peerUrls : [newPeerUrl(layout, ofPeers), ...peerUrls]
+  const wanted = { member, learner, urls }
+  const own = before.find((other) => other.peerUrls.some((url) => urls.includes(url)))
+  const others = before.filter((other) => other !== own)
+  return { voices, before, wanted, own, why: whyTaken(own, others, wanted, cluster) ?? whyUnstarted(others) }
+}
+
+function whyTaken(
+  holder: EtcdMember | undefined,
+  others: readonly EtcdMember[],
+  { member, urls, learner }: Wanted,
+  cluster: string,
+): string | undefined {
+  const namesake = others.find(({ name }) => name === member)
+  if (namesake)
+    return `${cluster} already has a member ${member}, at ${namesake.peerUrls.join(', ')}. Choose another name, or remove that member first.`
+  if (!holder || (holder.name === '' && holder.isLearner === learner)) return undefined
+  const url = urls.find((each) => holder.peerUrls.includes(each))
+  return holder.name === ''
+    ? `A ${holder.isLearner ? 'learner' : 'voter'} (${holder.id}) with the peer URL ${url} was already added to ${cluster} and never started. Withdraw it first.`
+    : `${url} is already the peer URL of ${holder.name}.`
+}
+
+/** A member that has not started has no name yet, and a new member needs the names of all members to start. */
+function whyUnstarted(members: readonly EtcdMember[]): string | undefined {
+  const unstarted = members.find(({ name }) => name === '')
+  return (
+    unstarted &&
+    `${nameOrId(unstarted)} at ${unstarted.peerUrls.join(', ')} was added and never started, so no other member can join. Start it, or withdraw it first.`
   )
 }
 
-/**
- * Refuses while a member has not started. It has no name yet, and a new member needs the names of all members to start.
- */
-function refuseUnstarted(members: readonly EtcdMember[]): void {
-  const unstarted = members.find(({ name }) => name === '')
-  if (unstarted)
-    throw new RefusedError(
-      `${nameOrId(unstarted)} at ${unstarted.peerUrls.join(', ')} was added and never started, so no other member can join. Start it, or withdraw it first.`,
-    )
-}
-
 /** Adds the member and returns it with the new membership. */
-async function addedBy(voices: Voices, { url, learner }: Wanted) {
+async function addedBy(voices: Voices, { urls, learner }: Wanted) {
   return changeMembership({
-    what: `adding ${url}`,
+    what: `adding ${urls.join(', ')}`,
     voices,
-    send: async (options) => (await leadingEndpoint(voices)).addMember([url], learner, options),
+    send: async (options) => (await leadingEndpoint(voices)).addMember(urls, learner, options),
     found: ({ members }) => {
       const added = members.find(
-        ({ name, peerUrls, isLearner }) => name === '' && isLearner === learner && peerUrls.includes(url),
+        ({ name, peerUrls, isLearner }) =>
+          name === '' && isLearner === learner && peerUrls.some((url) => urls.includes(url)),
       )
       return added && { added, members }
     },
   })
 }
 
-function output(
-  added: EtcdMember,
-  members: readonly EtcdMember[],
-  { member, url }: Wanted,
-  adopted: boolean,
-) {
+function output(added: EtcdMember, members: readonly EtcdMember[], { member }: Wanted, adopted: boolean) {
   const named = members.map(({ id, name, peerUrls }) => [id === added.id ? member : name, peerUrls] as const)
   return {
     id: added.id,
     member,
-    peerUrl: url,
+    peerUrl: added.peerUrls[0] ?? '',
     initialCluster: initialClusterText(Object.fromEntries(named)),
     members: named.map(([name]) => name).toSorted(),
     adopted,

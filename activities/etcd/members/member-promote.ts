@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { memberPromoted } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
 import type { EtcdMember, MemberStatus } from '../client/answers.ts'
@@ -16,6 +17,7 @@ import {
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
+import { ofTheMembership } from '../service/membership-needs.ts'
 
 export const memberPromote = defineAction({
   name: 'etcd.member.promote',
@@ -42,6 +44,21 @@ export const memberPromote = defineAction({
   example: { cluster: 'demo', member: 'etcd-4', maxLag: 100 },
   timeoutMs: 6 * 60 * 60_000,
   foresees: ({ member }, model) => memberPromoted(model, member),
+  preconditions: [
+    {
+      name: 'learner-host-known',
+      requires: 'A host of the inventory has a peer URL of the learner.',
+      inputs: ['cluster', 'member', 'id'],
+      ...ofTheMembership,
+      check: async ({ cluster, member, id }, context) => {
+        const voices = voicesBut(context, cluster, member)
+        const entry = memberMeant((await membershipNow(voices)).members, member, id)
+        return entry?.isLearner && hostOfPeer(voices.cluster, entry) === undefined
+          ? no(onNoHost(member, entry))
+          : yes
+      },
+    },
+  ],
   run: async ({ cluster, member, id, maxLag, patienceMs }, context) => {
     const learner = { voices: voicesBut(context, cluster, member), name: member, id, maxLag, patienceMs }
     const promoted = (await entryOf(learner))?.isLearner !== false
@@ -152,10 +169,11 @@ function ownStatus({ voices, name }: Learner, entry: EtcdMember): Promise<Member
   const host = hostOfPeer(cluster, entry)
   if (host !== undefined)
     return context.cluster(cluster.name).endpoint(host).status({ signal: context.signal })
-  throw new RefusedError(
-    `No host in the inventory has the peer URL of ${name} (${entry.peerUrls.join(', ')}), so Quorate cannot check the member.`,
-  )
+  throw new RefusedError(onNoHost(name, entry), { precondition: 'learner-host-known' })
 }
+
+const onNoHost = (name: string, { peerUrls }: EtcdMember): string =>
+  `No host in the inventory has the peer URL of ${name} (${peerUrls.join(', ')}), so Quorate cannot check the member. Add its host under spares.`
 
 function judged(entry: EtcdMember, own: MemberStatus, leading: MemberStatus): Look {
   if (own.memberId !== entry.id) return { kind: 'silent', why: `member ${own.memberId} answers instead` }

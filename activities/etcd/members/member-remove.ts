@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { memberGone } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { ifAnswered } from '../client/errors.ts'
@@ -13,6 +14,7 @@ import {
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
+import { ofTheMembership } from '../service/membership-needs.ts'
 
 export const memberRemove = defineAction({
   name: 'etcd.member.remove',
@@ -76,18 +78,36 @@ export const memberWithdraw = defineAction({
   }),
   example: { cluster: 'demo', id: '8e9e05c52164694d' },
   timeoutMs: 120_000,
+  preconditions: [
+    {
+      name: 'member-withdrawable',
+      requires: 'The member is a learner, has never started, or is gone.',
+      inputs: ['cluster', 'id'],
+      ...ofTheMembership,
+      check: async ({ cluster, id }, context) => {
+        const entry = await entryWith(voicesBut(context, cluster, ''), id)
+        return entry && votes(entry) ? no(votesNow(entry)) : yes
+      },
+    },
+  ],
   run: async ({ cluster, id }, context) => {
     const voices = voicesBut(context, cluster, '')
-    const entry = (await membershipNow(voices)).members.find((member) => member.id === id)
+    const entry = await entryWith(voices, id)
     if (!entry) return { removed: false }
-    if (!entry.isLearner && entry.name !== '')
-      throw new RefusedError(
-        `${entry.name} (${id}) is a voter now, so its removal could endanger the quorum. Use etcd.member.remove, which checks that.`,
-      )
+    if (votes(entry)) throw new RefusedError(votesNow(entry), { precondition: 'member-withdrawable' })
     await without(voices, entry)
     return { removed: true }
   },
 })
+
+async function entryWith(voices: Voices, id: string): Promise<EtcdMember | undefined> {
+  return (await membershipNow(voices)).members.find((member) => member.id === id)
+}
+
+const votes = ({ isLearner, name }: EtcdMember): boolean => !isLearner && name !== ''
+
+const votesNow = ({ name, id }: EtcdMember): string =>
+  `${name} (${id}) is a voter now, so its removal could endanger the quorum. Use etcd.member.remove, which checks that.`
 
 /**
  * Moves the leadership to another voter, so that clients need not wait for an election. Ignores errors, because etcd
@@ -112,7 +132,7 @@ async function handOver(
 }
 
 function isVoter(members: readonly EtcdMember[], id: string): boolean {
-  return members.some((member) => member.id === id && !member.isLearner && member.name !== '')
+  return members.some((member) => member.id === id && votes(member))
 }
 
 function without(voices: Voices, { id, name }: EtcdMember): Promise<Membership['members']> {

@@ -1,13 +1,15 @@
 import { z } from 'zod'
 import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
-import { peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { defineAction } from '../../action/action.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../action/action.ts'
+import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { hostOfMember, layoutOn } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
-import { everyMembership } from '../client/membership.ts'
+import { everyMembership, hostOfPeer } from '../client/membership.ts'
 import { hasFix } from '../client/versions.ts'
+import { movedMemberUrls } from '../config/member-urls.ts'
 import {
   changeMembership,
   leadingEndpoint,
@@ -15,11 +17,13 @@ import {
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
+import { ofTheMembership } from '../service/membership-needs.ts'
+import { peerUrlList } from './peer-url-list.ts'
 
 export const memberUpdate = defineAction({
   name: 'etcd.member.update',
   title: 'tell the cluster the peer address of a member',
-  doc: "Sets a member's peer URL to that of a host, and waits until all other members see it. Does nothing if the member already has that URL. If the call times out, the membership is read again, because etcd may still carry out the update.",
+  doc: "Moves a member's peer URLs to a host, and waits until all other members see them. The URLs keep their schemes and further ports. Does nothing if the member already has these URLs. If the call times out, the membership is read again, because etcd may still carry out the update.",
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({
@@ -33,7 +37,10 @@ export const memberUpdate = defineAction({
     scheme: z
       .enum(['http', 'https'])
       .optional()
-      .describe('The scheme of the new URL, if it will differ from the one in the inventory'),
+      .describe('The scheme of the new URLs; by default each keeps its own'),
+    peerUrls: peerUrlList.describe(
+      'The exact URLs, such as those that an earlier step has replaced; none by default',
+    ),
   }),
   output: z.strictObject({
     id: z.string().describe('ID of the member, lower-case hex'),
@@ -42,64 +49,106 @@ export const memberUpdate = defineAction({
   }),
   example: { cluster: 'demo', member: 'etcd-1', host: 'host-4' },
   foresees: ({ member, host }, model) => memberMoved(model, member, host),
-  run: async ({ cluster: name, member, host, address, scheme }, context) => {
-    const voices = voicesBut(context, name, member)
-    const { cluster } = voices
-    hostOfMember(cluster, member)
-    const url = peerUrl({
-      ...layoutOn(cluster, host),
-      ...(address && { address }),
-      ...(scheme && { scheme }),
-    })
-    const { members } = await membershipNow(voices)
-    const entry = entryNamed(members, member, name)
-    const output = { id: entry.id, peerUrls: [url], before: [...entry.peerUrls] }
-    if (isAt(entry, url)) return output
-    refuseTaken(members, entry, url)
-    if (entry.isLearner) await refusePromotion(voices, member)
-    const hasUrl = (membership: Membership) =>
-      membership.members.some((other) => other.id === entry.id && isAt(other, url))
+  preconditions: [
+    {
+      name: 'peer-urls-free',
+      requires:
+        'The cluster has the member, no other member has one of the new URLs, and a learner stays a learner.',
+      inputs: ['cluster', 'member', 'host', 'address', 'scheme', 'peerUrls'],
+      ...ofTheMembership,
+      check: async (asked, context) => {
+        const planned = await plannedUpdate(asked, context)
+        return 'why' in planned ? no(planned.why) : yes
+      },
+    },
+  ],
+  run: async (asked, context) => {
+    const { member } = asked
+    const planned = await plannedUpdate(asked, context)
+    if ('why' in planned) throw new RefusedError(planned.why, { precondition: 'peer-urls-free' })
+    const { voices, entry, urls } = planned
+    const output = { id: entry.id, peerUrls: [...urls], before: [...entry.peerUrls] }
+    if (isAt(entry, urls)) return output
+    const hasUrls = (membership: Membership) =>
+      membership.members.some((other) => other.id === entry.id && isAt(other, urls))
     await changeMembership({
-      what: `changing the peer URL of ${member} to ${url}`,
+      what: `changing the peer URL of ${member} to ${urls.join(', ')}`,
       voices,
-      send: async (options) => (await leadingEndpoint(voices)).updateMember(entry.id, [url], options),
-      found: (membership) => (hasUrl(membership) ? true : undefined),
+      send: async (options) => (await leadingEndpoint(voices)).updateMember(entry.id, urls, options),
+      found: (membership) => (hasUrls(membership) ? true : undefined),
     })
-    await seenByAll(voices, hasUrl, `${member} got the peer URL ${url}`)
+    await seenByAll(voices, hasUrls, `${member} got the peer URL ${urls.join(', ')}`)
     return output
   },
 })
 
-function entryNamed(members: readonly EtcdMember[], member: string, cluster: string): EtcdMember {
-  const entry = members.find(({ name }) => name === member)
-  if (entry) return entry
-  const known = members.map(({ name }) => name || '(not started)').join(', ')
-  throw new RefusedError(`${cluster} has no member ${member}. Its members are ${known}.`)
+interface Update {
+  readonly cluster: string
+  readonly member: string
+  readonly host: string
+  readonly address?: string | undefined
+  readonly scheme?: 'http' | 'https' | undefined
+  readonly peerUrls: readonly string[]
 }
 
-function isAt(entry: EtcdMember, url: string): boolean {
-  return entry.peerUrls.length === 1 && entry.peerUrls[0] === url
+type Planned =
+  | { readonly voices: Voices; readonly entry: EtcdMember; readonly urls: readonly string[] }
+  | { readonly why: string }
+
+async function plannedUpdate(asked: Update, context: ActionContext): Promise<Planned> {
+  const { cluster: name, member } = asked
+  const voices = voicesBut(context, name, member)
+  hostOfMember(voices.cluster, member)
+  layoutOn(voices.cluster, asked.host)
+  const { members } = await membershipNow(voices)
+  const entry = members.find((each) => each.name === member)
+  if (!entry) {
+    const known = members.map((each) => each.name || '(not started)').join(', ')
+    return { why: `${name} has no member ${member}. Its members are ${known}.` }
+  }
+  const urls = newUrls(voices.cluster, entry, asked)
+  const why = isAt(entry, urls)
+    ? undefined
+    : (whyTaken(members, entry, urls) ?? (entry.isLearner ? await whyPromoted(voices, member) : undefined))
+  return why === undefined ? { voices, entry, urls } : { why }
 }
 
-function refuseTaken(members: readonly EtcdMember[], { id }: EtcdMember, url: string): void {
-  const holder = members.find((member) => member.id !== id && member.peerUrls.includes(url))
-  if (holder) throw new RefusedError(`${url} is already the peer URL of ${holder.name || holder.id}.`)
+function newUrls(cluster: Cluster, entry: EtcdMember, { member, host, address, scheme, peerUrls }: Update) {
+  if (peerUrls.length > 0) return peerUrls
+  const now = hostOfPeer(cluster, entry) ?? hostOfMember(cluster, member)
+  const to = { ...layoutOn(cluster, host), ...(address && { address }) }
+  const move = { from: layoutOn(cluster, now), to, sameHost: now === host }
+  const urls = movedMemberUrls(entry.peerUrls, move, 'peerPort')
+  return scheme === undefined ? urls : [...new Set(urls.map((url) => url.replace(/^https?:/, `${scheme}:`)))]
+}
+
+/** etcd sorts the URLs of a member. */
+function isAt({ peerUrls }: EtcdMember, urls: readonly string[]): boolean {
+  return peerUrls.toSorted().join() === urls.toSorted().join()
+}
+
+function whyTaken(members: readonly EtcdMember[], { id }: EtcdMember, urls: readonly string[]) {
+  const taken = urls.flatMap((url) => {
+    const holder = members.find((member) => member.id !== id && member.peerUrls.includes(url))
+    return holder ? [`${url} is already the peer URL of ${holder.name || holder.id}.`] : []
+  })
+  return taken[0]
 }
 
 /**
- * Refuses to update a learner if a member runs a version with a bug that would make the learner a voter.
+ * Finds a member that runs a version with a bug that makes an updated learner a voter.
  * Source: etcd's changelogs of 3.5.31 (#21737) and 3.6.12 (#21736).
  */
-async function refusePromotion({ cluster, context, hosts }: Voices, member: string): Promise<void> {
+async function whyPromoted({ cluster, context, hosts }: Voices, member: string): Promise<string | undefined> {
   const etcd = context.cluster(cluster.name)
   const statuses = await Promise.all(
     hosts.map((host) => etcd.endpoint(host).status({ signal: context.signal })),
   )
   const old = statuses.find(({ version }) => !hasFix(version, ['3.5.31', '3.6.12']))
-  if (old)
-    throw new RefusedError(
-      `${member} is a learner, and etcd ${old.version} would make it a voter with a new peer URL. Promote it first (etcd-finish-join), or remove it and add it again.`,
-    )
+  return (
+    old &&
+    `${member} is a learner, and etcd ${old.version} would make it a voter with a new peer URL. Promote it first (etcd-finish-join), or remove it and add it again.`
+  )
 }
 
 /** Waits until every member that answers shows the change. */

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { memberStarted, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../action/action.ts'
+import { dataDirectories } from '../../host/files/data-directories.ts'
 import type { Identity } from '../../host/files/wal-head.ts'
-import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
+import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { jobKey } from '../../action/job-key.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
@@ -10,8 +11,15 @@ import { fencing } from '../managers/fence-note.ts'
 import { isFenced } from '../managers/manager.ts'
 import { leavingFrom, whyNoQuorumLeft } from './left-behind.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
-import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
-import { refuseStaticPod } from '../managers/static-pod.ts'
+import { isStopped, serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import {
+  comesBack,
+  nextStartSound,
+  onHosts,
+  runsAlready,
+  serviceInstalled,
+  serviceManagerRight,
+} from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/text/text.ts'
@@ -56,7 +64,7 @@ export const serviceStatus = defineAction({
       isFenced(host, layout.service),
     ])
     const fence = fenced === undefined ? ('unknown' as const) : fenced ? ('up' as const) : ('down' as const)
-    return { state: service, fence, stopped: whyNotStopped({ service, ...facts }) === '', ...facts }
+    return { state: service, fence, stopped: isStopped({ service, ...facts }).is === 'yes', ...facts }
   },
 })
 
@@ -67,7 +75,7 @@ const stopped = z.strictObject({
 export const serviceStop = defineAction({
   name: 'service.stop',
   title: 'stop etcd',
-  doc: 'Stops etcd on a host and waits until its ports are closed and no process has its database open. Refused unless the remaining members are a healthy quorum.',
+  doc: 'Stops etcd on a host and waits until its ports are closed and no process has its database open. Refused unless the remaining members are a healthy quorum. A member that serves is not stopped while something on its host would break its next start.',
   effect: 'disrupt',
   subject,
   example,
@@ -76,8 +84,18 @@ export const serviceStop = defineAction({
       .boolean()
       .default(false)
       .describe('Stop it even if it is the only voter. The cluster is down until it starts again'),
+    forGood: z.boolean().default(false).describe('True if etcd will not be started on this host again'),
+    settings: z
+      .record(z.string(), z.string())
+      .default({})
+      .describe('Settings that the run changes before the next start, as for etcd.config.set'),
+    newCertificates: z
+      .boolean()
+      .default(false)
+      .describe('True if the run replaces the certificates before the next start'),
   }),
   output: stopped,
+  preconditions: [serviceManagerRight, comesBack],
   timeoutMs: 120_000,
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   foresees: ({ host }, model) => memberStopped(model, host),
@@ -149,6 +167,7 @@ export const serviceStart = defineAction({
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
   output: z.strictObject({ state: z.string().describe('Always "running"'), ...started }),
   timeoutMs: 180_000,
+  preconditions: [serviceManagerRight, serviceInstalled, nextStartSound],
   foresees: ({ host }, model) => memberStarted(model, host),
   run: async (asked, context) => ({ state: 'running', ...(await startOn(asked, context)) }),
 })
@@ -177,6 +196,7 @@ export const serviceStartTogether = defineAction({
       .describe('The started members'),
   }),
   timeoutMs: 180_000,
+  preconditions: [onHosts(serviceManagerRight), onHosts(serviceInstalled), onHosts(nextStartSound)],
   foresees: ({ hosts }, model) => hosts.reduce(memberStarted, model),
   run: async ({ cluster, hosts, acknowledgeUnreachable: acknowledged, former }, context) => {
     const ends = await Promise.allSettled(
@@ -202,7 +222,13 @@ async function startOn(
   const { host, layout } = placeOf(asked, context)
   const { cluster, former, acknowledgeUnreachable: acknowledged } = asked
   const place = { cluster, host: asked.host, acknowledged, ...(former !== undefined && { former }) }
-  const [identity] = await Promise.all([refuseSecondInstance(context, place), refuseStaticPod(host, layout)])
+  const identity = await refuseSecondInstance(context, place).catch(async (error: unknown) => {
+    if (!(error instanceof RefusedError) || !(await runsAlready(asked, context))) throw error
+    // The start makes no new instance, as in the undo of a stop that did nothing.
+    const own = (await dataDirectories(host, layout)).inPlace?.identity
+    if (!own) throw error
+    return own
+  })
   const proven = await startEtcd(context, {
     host,
     layout,
@@ -233,6 +259,7 @@ export const serviceDisable = defineAction({
   input,
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always false') }),
+  preconditions: [serviceManagerRight],
   run: async (asked, context) => {
     await switchService(asked, context, 'disable')
     return { enabled: false }
@@ -248,6 +275,7 @@ export const serviceEnable = defineAction({
   input,
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always true') }),
+  preconditions: [serviceManagerRight],
   run: async (asked, context) => {
     await switchService(asked, context, 'enable')
     return { enabled: true }
@@ -261,7 +289,6 @@ async function whyRunning(asked: Input, context: ActionContext): Promise<string>
 
 async function switchService(asked: Input, context: ActionContext, to: 'enable' | 'disable'): Promise<void> {
   const { host, layout } = placeOf(asked, context)
-  await refuseStaticPod(host, layout)
   const argv = fencing(host, layout, to, context.run.id)
   await host.job(jobKey(context), { argv }, { signal: context.signal })
 }

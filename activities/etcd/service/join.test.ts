@@ -60,12 +60,6 @@ test.each<[string, EtcdMember | undefined, DataDirectory | undefined, RegExp]>([
     undefined,
     /no member with the peer URL http:\/\/new:2380\. It has m1 at http:\/\/h1:2380\. Add the member first/,
   ],
-  [
-    'has this URL among others',
-    entry({ peerUrls: ['http://new:2380', 'http://x:2380'] }),
-    undefined,
-    /no member with the peer URL/,
-  ],
   ['has another name', entry({ name: 'm9' }), undefined, /is the peer URL of m9, not of m4/],
   [
     'has run, and its data is gone',
@@ -96,4 +90,8 @@ test.each<[string, EtcdMember | undefined, DataDirectory | undefined, RegExp]>([
 ])('a member that %s is not started', (_what, own, inPlace, message) => {
   const verdict = judged(own, inPlace)
   expect(verdict).toMatchObject({ kind: 'refused', why: expect.stringMatching(message) })
+})
+
+test('a member with a second peer URL joins', () => {
+  expect(judged(entry({ peerUrls: ['http://new:2380', 'http://new:7001'] })).kind).toBe('join')
 })

@@ -1,20 +1,65 @@
 import { z } from 'zod'
 import { memberStarted } from '../../../dsl/inventory/cluster-model.ts'
 import { type Cluster, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../../action/action.ts'
+import { no, unknown, yes } from '../../common/answer.ts'
 import { dataDirectories, type DataDirectory } from '../../host/files/data-directories.ts'
+import { canCreateLog } from '../../host/files/places.ts'
+import { prepareFunction } from '../../host/files/scripts.ts'
+import { ownerOnHost } from '../../host/look/owner.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
-import { nameOrId } from '../client/membership.ts'
+import { hostOfPeer, nameOrId } from '../client/membership.ts'
 import { membershipNow, voicesBut } from '../guard/member-change.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
+import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
+import { nextStartSound, serviceInstalled, serviceManagerRight } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
+import { placeOf, type Where } from './stopping.ts'
+
+interface Joining extends Where {
+  readonly member: string
+}
+
+const awaitsJoin: Precondition<Joining> = {
+  name: 'member-awaits-join',
+  requires: 'The membership has a member for the host, which has never started or has its data there.',
+  inputs: ['cluster', 'member', 'host'],
+  ...ofTheMembership,
+  check: async (asked, context) => {
+    const { verdict } = await plannedJoin(asked, context)
+    return verdict.kind === 'refused' ? no(notStarted(asked, verdict.why)) : yes
+  },
+}
+
+const dataFree: Precondition<Joining> = {
+  name: 'no-other-data',
+  requires: 'The host has no data but that of the new member.',
+  inputs: ['cluster', 'member', 'host'],
+  establishedBy: ['dir.setAside', 'dir.deactivate'],
+  check: async (asked, context) => {
+    const { host, layout } = placeOf(asked, context)
+    const { inPlace } = await dataDirectories(host, layout)
+    if (inPlace?.unreadable !== undefined) return unknown(inPlace.unreadable)
+    return !inPlace || inPlace.empty ? yes : awaitsJoin.check(asked, context)
+  },
+}
+
+const logCreatable: Precondition<Where> = {
+  name: 'log-creatable',
+  requires: 'The directory of the log is no mount point and no link.',
+  inputs: ['cluster', 'host'],
+  check: (where, context) => {
+    const { host, layout } = placeOf(where, context)
+    return canCreateLog(host, layout)
+  },
+}
 
 export const serviceJoin = defineAction({
   name: 'service.join',
   title: 'start a new member',
-  doc: 'Starts etcd on a host without data, so that it joins its cluster as a new member. Refuses unless the membership has a member with this peer URL that has never started, and the data directory is empty or missing. A member that has run before must not start without its data, because it would lack writes that it acknowledged. Creates the data directory with the same owner as on other hosts. If the member has already begun to join, it is started again with its data.',
+  doc: 'Starts etcd on a host without data, so that it joins its cluster as a new member. Refuses unless the membership has a member with this peer URL that has never started, and the data directory is empty or missing. A member that has run before must not start without its data, because it would lack writes that it acknowledged. Gives the data directory to the user that etcd runs as. If the member has already begun to join, it is started again with its data.',
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({
@@ -31,20 +76,14 @@ export const serviceJoin = defineAction({
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 180_000,
   foresees: ({ host }, model) => memberStarted(model, host),
-  run: async ({ cluster: name, member, host: at }, context) => {
-    const voices = voicesBut(context, name, member)
-    const { cluster } = voices
-    const layout = layoutOn(cluster, at)
-    const host = context.host(at)
-    const [membership, { inPlace }] = await Promise.all([
-      membershipNow(voices),
-      dataDirectories(host, layout),
-    ])
-    const verdict = judgeJoin({ host: at, layout, membership, member, ...(inPlace && { inPlace }) })
+  preconditions: [serviceManagerRight, serviceInstalled, logCreatable, dataFree, awaitsJoin, nextStartSound],
+  run: async (asked, context) => {
+    const { host, layout } = placeOf(asked, context)
+    const { cluster, membership, verdict } = await plannedJoin(asked, context)
     if (verdict.kind === 'refused')
-      throw new RefusedError(`${member} was not started on ${at}: ${verdict.why}`)
-    if (verdict.kind === 'again') await refuseSecondInstance(context, { cluster: name, host: at })
-    const owner = verdict.kind === 'join' ? await ownerElsewhere(cluster, at, context) : ''
+      throw new RefusedError(notStarted(asked, verdict.why), { precondition: 'member-awaits-join' })
+    if (verdict.kind === 'again') await refuseSecondInstance(context, asked)
+    const owner = verdict.kind === 'join' ? await ownerFor(cluster, asked.host, context) : ''
     const memberId = verdict.entry.id
     const proven = await startEtcd(context, {
       host,
@@ -57,12 +96,28 @@ export const serviceJoin = defineAction({
   },
 })
 
+const notStarted = ({ member, host }: Joining, why: string): string =>
+  `${member} was not started on ${host}: ${why}`
+
+async function plannedJoin(asked: Joining, context: ActionContext) {
+  const { member, host: at } = asked
+  const voices = voicesBut(context, asked.cluster, member)
+  const { cluster } = voices
+  const { host, layout } = placeOf(asked, context)
+  const [membership, { inPlace }] = await Promise.all([membershipNow(voices), dataDirectories(host, layout)])
+  const expected = membership.members.find((each) => hostOfPeer(cluster, each) === at)
+  const verdict = judgeJoin({ host: at, layout, membership, member, expected, ...(inPlace && { inPlace }) })
+  return { cluster, membership, verdict }
+}
+
 export interface JoinFacts {
   readonly host: string
   readonly layout: EtcdLayout
   readonly member: string
   readonly membership: Membership
   readonly inPlace?: DataDirectory
+  /** The member whose peer URLs lead to the host, if they differ from that of the inventory. */
+  readonly expected?: EtcdMember | undefined
 }
 
 export type JoinVerdict =
@@ -72,9 +127,9 @@ export type JoinVerdict =
   | { readonly kind: 'refused'; readonly why: string }
 
 /** Decides whether a member may start on a host without data. Pure. */
-export function judgeJoin({ host, layout, member, membership, inPlace }: JoinFacts): JoinVerdict {
+export function judgeJoin({ host, layout, member, membership, inPlace, expected }: JoinFacts): JoinVerdict {
   const url = peerUrl(layout)
-  const entry = membership.members.find(({ peerUrls }) => peerUrls.length === 1 && peerUrls[0] === url)
+  const entry = membership.members.find(({ peerUrls }) => peerUrls.includes(url)) ?? expected
   const refused = (why: string): JoinVerdict => ({ kind: 'refused', why })
   if (!entry) {
     const known = membership.members.map((other) => `${nameOrId(other)} at ${other.peerUrls.join(', ')}`)
@@ -104,36 +159,19 @@ export function judgeJoin({ host, layout, member, membership, inPlace }: JoinFac
   )
 }
 
-/**
- * Returns the owner of the data directory on another member's host, or "" if unknown. Uses names, because user IDs may
- * differ.
- */
-async function ownerElsewhere(cluster: Cluster, but: string, context: ActionContext): Promise<string> {
-  const hosts = Object.values(cluster.members).filter((host) => host !== but)
-  const owners = await Promise.all(
-    hosts.map(async (name) => {
-      const argv = ['sh', '-c', ownerScript, 'owner', layoutOn(cluster, name).dataDir]
-      const ran = await attempt(() => context.host(name).exec({ reads: true, argv, privileged: true }))
-      return 'value' in ran && ran.value.code === 0 ? ran.value.stdout.trim() : ''
-    }),
-  )
-  return owners.find((owner) => owner !== '') ?? ''
+/** Returns the user that etcd runs as on a host, or else on another member's host, or "" if that is unknown. */
+async function ownerFor(cluster: Cluster, at: string, context: ActionContext): Promise<string> {
+  const ownerOn = (name: string) => ownerOnHost(context.host(name), layoutOn(cluster, name))
+  const own = await ownerOn(at)
+  if (own !== '') return own
+  const others = Object.values(cluster.members).filter((host) => host !== at)
+  const owners = await Promise.all(others.map((name) => attempt(() => ownerOn(name))))
+  return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
 }
 
-const ownerScript = 'ls -ld -- "$1" | { read -r _ _ user group _; echo "$user:$group"; }'
-
-/**
- * Creates the data directory if it is missing, and starts etcd. Arguments: data directory, owner (or ""), start
- * command.
- */
-const joinScript = String.raw`
-data=$1; owner=$2; shift 2
-if [ ! -e "$data" ]; then
-  for old in "$data".quorate-*; do
-    [ ! -d "$old" ] || owner=$(ls -ldn "$old" | { read -r _ _ user group _; echo "$user:$group"; })
-  done
-  mkdir -p -m 0700 "$data" || exit 1
-  if [ -n "$owner" ] && [ "$(id -u)" -eq 0 ]; then chown "$owner" "$data" || { rmdir "$data"; exit 1; }; fi
-fi
+/** Arguments: data directory, owner or "", start command. */
+const joinScript = `${prepareFunction}
+prepare_directory "$1" "$2" || exit 1
+shift 2
 "$@"
 `

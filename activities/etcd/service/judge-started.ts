@@ -60,10 +60,14 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): Verdict 
       `etcd on ${host} runs as member ${own.memberId}, and not as ${memberId}.`,
       `Check which member the data in ${dataDir} there belongs to.`,
     )
-  const unserved = [layout.clientPort, layout.peerPort].filter((port) => !serves(own.listens, address, port))
+  const meant = [
+    { address: layout.clientAddress ?? address, port: layout.clientPort },
+    { address, port: layout.peerPort },
+  ]
+  const unserved = meant.filter((each) => !serves(own.listens, each.address, each.port))
   if (unserved.length > 0 && !own.ownNetwork) {
     const listens = own.listens.map(({ address: at, port }) => `${bracketed(at)}:${port}`).join(', ')
-    const wanted = unserved.map((port) => `${bracketed(address)}:${port}`).join(' and ')
+    const wanted = unserved.map((each) => `${bracketed(each.address)}:${each.port}`).join(' and ')
     return wrong(
       `etcd on ${host} listens on ${listens || 'no port'}, and not on ${wanted}.`,
       `Correct its listen URLs in ${config.path} there, or the ports in the inventory.`,

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { DataDirectory, LogEnd } from '../../host/files/data-directories.ts'
 import type { Membership } from '../client/answers.ts'
-import { type StartFacts, whyNotStart } from './never-on-both.ts'
+import { type StartFacts, isOnlyInstance } from './never-on-both.ts'
 
 const identity = { memberId: 'aa', clusterId: 'cc' }
 const data = (over: Partial<DataDirectory> = {}): DataDirectory => ({
@@ -55,7 +55,7 @@ function facts(over: Partial<StartFacts> = {}): StartFacts {
 }
 
 test('it may start when the old data is set aside, no newer copy exists and the cluster expects it there', () => {
-  expect(whyNotStart(facts())).toBeUndefined()
+  expect(isOnlyInstance(facts())).toEqual({ is: 'yes' })
 })
 
 test('it may start again after it ran, because its log is the longest', () => {
@@ -63,34 +63,29 @@ test('it may start again after it ran, because its log is the longest', () => {
     ['new:/data', end(2, 5)],
     ['old:/data.quorate-run-1', end(1, 100)],
   ])
-  expect(whyNotStart(facts({ ends }))).toBeUndefined()
+  expect(isOnlyInstance(facts({ ends }))).toEqual({ is: 'yes' })
 })
 
 test('it may start if the membership is unknown, because the facts on the hosts decide', () => {
   const { membership: _, ...rest } = facts()
-  expect(whyNotStart(rest)).toBeUndefined()
+  expect(isOnlyInstance(rest)).toEqual({ is: 'yes' })
 })
 
 test('an unreachable host does not matter if another member answers there', () => {
   expect(
-    whyNotStart(facts({ others: [{ host: 'other', answersAs: 'bb', whyUnknown: 'no ssh' }] })),
-  ).toBeUndefined()
+    isOnlyInstance(facts({ others: [{ host: 'other', answersAs: 'bb', whyUnknown: 'no ssh' }] })),
+  ).toEqual({ is: 'yes' })
 })
 
 test('data of the same member id in another cluster is another member', () => {
   const foreign = data({ identity: { memberId: 'aa', clusterId: 'dd' } })
   expect(
-    whyNotStart(facts({ others: [{ host: 'old', directories: { inPlace: foreign, aside: [] } }] })),
-  ).toBeUndefined()
+    isOnlyInstance(facts({ others: [{ host: 'old', directories: { inPlace: foreign, aside: [] } }] })),
+  ).toEqual({ is: 'yes' })
 })
 
 test.each<[string, Partial<StartFacts>, RegExp]>([
   ['no data', { own: { aside: [] } }, /there is no data directory \/data/],
-  [
-    'data without a log',
-    { own: { inPlace: { path: '/data', log: '/log', open: 'no', empty: true }, aside: [] } },
-    /no readable log/,
-  ],
   [
     'the same data in place elsewhere',
     { others: [{ host: 'old', directories: { inPlace: data(), aside: [] } }] },
@@ -104,17 +99,12 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
   [
     'the same data, nobody knows whether in use',
     { others: [{ host: 'old', directories: { inPlace: data({ open: 'unknown' }), aside: [] } }] },
-    /is in use there/,
+    /may be in use there/,
   ],
   [
     'the same member answering elsewhere',
     { others: [{ host: 'old', directories: { aside: [] }, answersAs: 'aa' }] },
     /member aa already runs on old/,
-  ],
-  [
-    'a host that cannot be asked',
-    { others: [{ host: 'old', whyUnknown: 'no route' }] },
-    /old does not answer \(no route\)/,
   ],
   [
     'a longer log set aside elsewhere',
@@ -137,11 +127,6 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
     /stale: new:\/x/,
   ],
   [
-    'a log whose end is not known, beside another copy',
-    { ends: new Map([['old:/data.quorate-run-1', end(1, 100)]]) },
-    /the end of the log in \/data could not be read/,
-  ],
-  [
     'another cluster',
     { membership: membership({ clusterId: 'dd' }) },
     /belongs to cluster cc, and the other members to cluster dd/,
@@ -153,5 +138,45 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
     /expects m1 at http:\/\/old:2380, not at http:\/\/new:2380/,
   ],
 ])('it must not start with %s', (_what, over, message) => {
-  expect(whyNotStart(facts(over))).toMatch(message)
+  expect(isOnlyInstance(facts(over))).toEqual({ is: 'no', why: expect.stringMatching(message) })
+})
+
+const unreadable: DataDirectory = {
+  path: '/data',
+  log: '/log',
+  open: 'unknown',
+  empty: false,
+  unreadable: 'It cannot be read.',
+}
+
+test.each<[string, Partial<StartFacts>, RegExp]>([
+  [
+    'data without a log',
+    { own: { inPlace: { path: '/data', log: '/log', open: 'no', empty: true }, aside: [] } },
+    /no readable log/,
+  ],
+  [
+    'a host that cannot be asked',
+    { others: [{ host: 'old', whyUnknown: 'no route' }] },
+    /old does not answer \(no route\)/,
+  ],
+  [
+    'a log whose end is not known, beside another copy',
+    { ends: new Map([['old:/data.quorate-run-1', end(1, 100)]]) },
+    /the end of the log in \/data could not be read/,
+  ],
+  ['own data that cannot be read', { own: { inPlace: unreadable, aside: [] } }, /cannot be read/],
+  [
+    'data elsewhere that cannot be read',
+    { others: [{ host: 'old', directories: { inPlace: unreadable, aside: [] } }] },
+    /old may have the same member's data/,
+  ],
+])('it is unknown whether it may start with %s', (_what, over, message) => {
+  expect(isOnlyInstance(facts(over))).toEqual({ is: 'unknown', why: expect.stringMatching(message) })
+})
+
+test('the cluster may expect the member by another name of its host', () => {
+  const peerUrls = ['https://new.example:2380']
+  const known = facts({ membership: membership({ peerUrls }), ownUrls: peerUrls })
+  expect(isOnlyInstance(known)).toEqual({ is: 'yes' })
 })

@@ -1,4 +1,5 @@
-import { peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { uncapitalized } from '../../../dsl/text/text.ts'
 import type { ActionContext } from '../../action/action.ts'
 import {
   compareLogEnds,
@@ -10,10 +11,14 @@ import {
 import { lastRanHere } from '../../host/files/last-ran-here.ts'
 import type { DataPlace } from '../../host/files/names.ts'
 import type { Identity } from '../../host/files/wal-head.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { Membership } from '../client/answers.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
+import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
+import { parseUrl } from '../config/member-urls.ts'
+import { isOwnAddress } from '../config/own-addresses.ts'
 import { whyNoAnswer } from '../look/reached-by.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { isMadeBy } from '../../host/look/made-by-run.ts'
@@ -25,9 +30,9 @@ import { isMadeBy } from '../../host/look/made-by-run.ts'
  */
 export async function refuseSecondInstance(context: ActionContext, at: Place): Promise<Identity> {
   const facts = await startFacts(context, at)
-  const refusal = whyNotStart(facts)
-  if (refusal !== undefined)
-    throw new RefusedError(`etcd was not started on ${at.host}: ${refusal}`, { guard: 'instance' })
+  const answer = isOnlyInstance(facts)
+  if (answer.is !== 'yes')
+    throw new RefusedError(`etcd was not started on ${at.host}: ${answer.why}`, { guard: 'instance' })
   const identity = facts.own.inPlace?.identity
   if (!identity)
     throw new Error('A start was allowed without data. This is a mistake in Quorate: please report it.')
@@ -53,6 +58,8 @@ export interface StartFacts {
   readonly peerUrl: string
   /** The peer URL with the host's former address, if it has just got a new one. */
   readonly formerUrl?: string
+  /** Other peer URLs of the member that lead to this host, by a DNS name or a second address. */
+  readonly ownUrls?: readonly string[]
   readonly own: DataDirectories
   readonly others: readonly OtherHost[]
   /** Hosts that need not answer, because they cannot have the same member's data or a person has confirmed that. */
@@ -72,46 +79,63 @@ export interface OtherHost {
   readonly answersAs?: string
 }
 
-/** Returns the reason why etcd must not be started on the host, or `undefined` if it may. Pure. */
-export function whyNotStart(facts: StartFacts): string | undefined {
+/** Answers whether a start on the host makes the only instance of its member, with its newest data. Pure. */
+export function isOnlyInstance(facts: StartFacts): Answer {
   const { own, dataDir } = facts
   if (!own.inPlace)
-    return `there is no data directory ${dataDir}. Without its data the member would lack writes that it acknowledged.`
-  const { identity } = own.inPlace
+    return no(
+      `there is no data directory ${dataDir}. Without its data the member would lack writes that it acknowledged.`,
+    )
+  const { identity, unreadable } = own.inPlace
+  if (unreadable !== undefined) return unknown(uncapitalized(unreadable))
   if (!identity)
-    return `${dataDir} has no readable log, so its member is unknown. If etcd keeps its log in another directory, write that as walDir into the inventory.`
-  const elsewhere = facts.others
-    .map((other) => whyElsewhere(other, identity, facts.excused ?? []))
-    .find((why) => why !== undefined)
-  return elsewhere ?? whyOutrun(facts, identity) ?? whyNotMember(facts, identity)
+    return unknown(
+      `${dataDir} has no readable log, so its member is unknown. If etcd keeps its log in another directory, write that as walDir into the inventory.`,
+    )
+  const expected = whyNotMember(facts, identity)
+  const answers = [
+    ...facts.others.map((other) => isAbsentFrom(other, identity, facts.excused ?? [])),
+    isNewest(facts, identity),
+    expected === undefined ? yes : no(expected),
+  ]
+  return answers.find(({ is }) => is === 'no') ?? answers.find(({ is }) => is === 'unknown') ?? yes
 }
 
-function whyElsewhere(other: OtherHost, identity: Identity, excused: readonly string[]): string | undefined {
+function isAbsentFrom(other: OtherHost, identity: Identity, excused: readonly string[]): Answer {
   const { memberId } = identity
   const { host, directories, answersAs } = other
   if (answersAs === memberId)
-    return `member ${memberId} already runs on ${host}. Stop and fence it there first.`
-  if (!directories) {
-    if (answersAs !== undefined || excused.includes(host)) return undefined
-    return `${host} does not answer (${other.whyUnknown ?? 'no answer'}), and may have the same member's data. Bring it back. If it will certainly never start again, remove it from the inventory.`
+    return no(`member ${memberId} already runs on ${host}. Stop and fence it there first.`)
+  const { inPlace } = directories ?? {}
+  if (inPlace && isSame(inPlace.identity, identity)) {
+    const state = { no: 'could be started', yes: 'is in use', unknown: 'may be in use' }[inPlace.open]
+    return no(
+      `the same member's data is in ${inPlace.path} on ${host} and ${state} there. Stop etcd there and set that directory aside first.`,
+    )
   }
-  const { inPlace } = directories
-  if (!inPlace || !isSame(inPlace.identity, identity)) return undefined
-  const state = inPlace.open === 'no' ? 'could be started there' : 'is in use there'
-  return `the same member's data is in ${inPlace.path} on ${host} and ${state}. Stop etcd there and set that directory aside first.`
+  if (answersAs !== undefined || excused.includes(host)) return yes
+  if (!directories)
+    return unknown(
+      `${host} does not answer (${other.whyUnknown ?? 'no answer'}), and may have the same member's data. Bring it back. If it will certainly never start again, remove it from the inventory.`,
+    )
+  return inPlace?.unreadable === undefined
+    ? yes
+    : unknown(`${host} may have the same member's data. ${inPlace.unreadable}`)
 }
 
-function whyOutrun({ host, dataDir, ends }: StartFacts, { memberId }: Identity): string | undefined {
-  if (ends.size === 0) return undefined
+function isNewest({ host, dataDir, ends }: StartFacts, { memberId }: Identity): Answer {
+  if (ends.size === 0) return yes
   const own = ends.get(placeKey(host, dataDir))
-  const newer = [...ends].find(([, end]) => own !== undefined && compareLogEnds(own, end) < 0)
-  if (!own) return `the end of the log in ${dataDir} could not be read.`
-  if (!newer) return undefined
-  return `its data is stale: ${newer[0]} has newer data of member ${memberId} (log segment ${newer[1].segment}, ${newer[1].written} bytes, against ${own.segment}, ${own.written} bytes). The member would lose writes that it acknowledged. Use the newer directory, or replace the member.`
+  if (!own) return unknown(`the end of the log in ${dataDir} could not be read.`)
+  const newer = [...ends].find(([, end]) => compareLogEnds(own, end) < 0)
+  if (!newer) return yes
+  return no(
+    `its data is stale: ${newer[0]} has newer data of member ${memberId} (log segment ${newer[1].segment}, ${newer[1].written} bytes, against ${own.segment}, ${own.written} bytes). The member would lose writes that it acknowledged. Use the newer directory, or replace the member.`,
+  )
 }
 
 function whyNotMember(
-  { host, membership, peerUrl: expected, formerUrl = expected }: StartFacts,
+  { host, membership, peerUrl: expected, formerUrl = expected, ownUrls = [] }: StartFacts,
   identity: Identity,
 ): string | undefined {
   if (!membership) return undefined
@@ -121,7 +145,8 @@ function whyNotMember(
   const entry = membership.members.find((member) => member.id === identity.memberId)
   if (!entry)
     return `member ${identity.memberId} was removed from the cluster. Set the data aside and add the member again.`
-  if (entry.peerUrls.some((url) => samePlace(url, expected) || samePlace(url, formerUrl))) return undefined
+  if (entry.peerUrls.some((url) => [expected, formerUrl, ...ownUrls].some((own) => samePlace(url, own))))
+    return undefined
   return `the cluster expects ${entry.name || entry.id} at ${entry.peerUrls.join(', ')}, not at ${expected} (${host}). Update its peer URL first.`
 }
 
@@ -145,13 +170,25 @@ async function startFacts(context: ActionContext, place: Place): Promise<StartFa
     Promise.all(otherHosts.map((other) => otherHost(context, etcd, other, layoutOn(cluster, other)))),
     membershipWithout(etcd, otherHosts, context.signal),
   ])
-  const silent = others.filter(({ directories }) => directories === undefined).map((other) => other.host)
+  const silent = others
+    .filter(({ directories }) => !directories || directories.inPlace?.unreadable !== undefined)
+    .map((other) => other.host)
   const excused = silent.length === 0 ? [] : await excusedHosts(context, place, layout, silent)
   const facts = { host, dataDir: layout.dataDir, peerUrl: peerUrl(layout), own, others, excused }
   const ends = await endsOfSameMember(context, facts)
   const { former } = place
   const formerUrl = former === undefined ? {} : { formerUrl: peerUrl({ ...layout, address: former }) }
-  return { ...facts, ...formerUrl, ends, ...(membership && { membership }) }
+  const entry = membership?.members.find(({ id }) => id === own.inPlace?.identity?.memberId)
+  const ownUrls = await otherOwnUrls(context.host(host), layout, entry?.peerUrls ?? [])
+  return { ...facts, ...formerUrl, ownUrls, ends, ...(membership && { membership }) }
+}
+
+/** Asks the host which of the URLs lead to it, unless one is that of the inventory. */
+async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly string[]) {
+  if (urls.some((url) => samePlace(url, peerUrl(layout)))) return []
+  const onPort = urls.flatMap((url) => parseUrl(url) ?? []).filter(({ port }) => port === layout.peerPort)
+  const isOwn = await Promise.all(onPort.map(({ address }) => isOwnAddress(host, address, layout.address)))
+  return onPort.filter((_, index) => isOwn[index]).map(({ text }) => text)
 }
 
 /**

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { defineAction } from '../../action/action.ts'
 import { inTurn } from '../managers/scripts.ts'
-import { refuseStaticPod } from '../managers/static-pod.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
+import { restartSound, serviceManagerRight } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
 
@@ -16,6 +16,10 @@ export const serviceRestart = defineAction({
   input: z.strictObject({
     cluster: z.string().describe('The cluster the etcd belongs to'),
     host: z.string().describe('The host it runs on'),
+    alone: z
+      .boolean()
+      .default(false)
+      .describe('Restart it even if it is the only voter. The cluster is down until it is back'),
   }),
   output: z.strictObject({
     state: z.string().describe('Always "running"'),
@@ -24,10 +28,11 @@ export const serviceRestart = defineAction({
     proven: provenField,
   }),
   timeoutMs: 300_000,
-  disrupts: ({ cluster, host }) => ({ cluster, host, alone: false }),
+  preconditions: [serviceManagerRight, restartSound],
+  disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
-    const [serving] = await Promise.all([servingOn(asked, context), refuseStaticPod(host, layout)])
+    const serving = await servingOn(asked, context)
     // A member that serves with its data cannot have a second instance. Data at rest can.
     const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
     const proven = await startEtcd(context, {

@@ -1,0 +1,100 @@
+import { isIP } from 'node:net'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import type { ActionContext } from '../../action/action.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { settingsAsWritten } from './settings-on-host.ts'
+
+/** The place that a member's URLs are for, before and after a change. */
+export interface UrlMove {
+  readonly from: EtcdLayout
+  readonly to: EtcdLayout
+  /** True if the member stays on its host, which may get another address. */
+  readonly sameHost: boolean
+}
+
+type Port = 'clientPort' | 'peerPort'
+
+/** Returns a layout whose scheme and address are those for clients, or those for peers. */
+export function sideOf(layout: EtcdLayout, port: Port): EtcdLayout {
+  const { scheme, peerScheme = scheme, address, clientAddress = address } = layout
+  return port === 'peerPort' ? { ...layout, scheme: peerScheme } : { ...layout, address: clientAddress }
+}
+
+interface Url {
+  readonly text: string
+  readonly scheme: string
+  readonly address: string
+  readonly port: number
+}
+
+/** Parses a URL with a TCP port. */
+export function parseUrl(text: string): Url | undefined {
+  const [, scheme, host = '', port] = /^(https?):\/\/(.*):(\d+)\/?$/.exec(text) ?? []
+  return scheme === undefined ? undefined : { text, scheme, address: bareAddress(host), port: Number(port) }
+}
+
+export const urlsIn = (list = ''): readonly string[] =>
+  list
+    .split(',')
+    .map((url) => url.trim())
+    .filter(Boolean)
+
+/**
+ * Returns the URLs that a member advertises after a change of its place. They keep their number, schemes and ports, and
+ * only what belongs to the former place changes. One of them leads to the new place. Pure.
+ */
+export function movedMemberUrls(current: readonly string[], move: UrlMove, port: Port): readonly string[] {
+  const { sameHost } = move
+  // Clients on loopback say nothing about the address that the member advertises.
+  const side = (layout: EtcdLayout) => {
+    const own = sideOf(layout, port)
+    return isLoopback(own.address) ? { ...own, address: layout.address } : own
+  }
+  const [from, to] = [side(move.from), side(move.to)]
+  const urls = current.flatMap((text) => parseUrl(text) ?? [])
+  const isAt = (url: Url, { address }: EtcdLayout) => normalAddress(url.address) === normalAddress(address)
+  const isLocal = (url: Url) => isLoopback(url.address) && !isAt(url, from)
+  // On its own host a member may be known by a name that the inventory does not have.
+  const isNamed = (url: Url) => sameHost && isIP(url.address) === 0 && isIP(to.address) !== 0 && !isLocal(url)
+  const leadsThere = (url: Url) =>
+    url.port === to[port] && (isAt(url, to) || isAt(url, sideOf(move.to, port)) || isNamed(url))
+  const stale = urls.some((url) => isAt(url, from) || leadsThere(url))
+    ? from.address
+    : urls.find((url) => !isLocal(url))?.address
+  const moves = (url: Url) => (sameHost ? url.address === stale : !isLocal(url))
+  const moved = urls.map((url) => {
+    const next = {
+      scheme: from.scheme === to.scheme ? url.scheme : to.scheme,
+      address: moves(url) ? to.address : url.address,
+      port: url.port === from[port] ? to[port] : url.port,
+    }
+    const isSame = next.scheme === url.scheme && next.address === url.address && next.port === url.port
+    return { ...next, text: isSame ? url.text : urlText(next) }
+  })
+  const sockets = current.filter((text) => parseUrl(text) === undefined)
+  if (moved.some(leadsThere)) return [...new Set([...moved.map(({ text }) => text), ...sockets])]
+  const scheme = urls.some(isLocal) ? to.scheme : (moved[0]?.scheme ?? to.scheme)
+  return [urlText({ scheme, address: to.address, port: to[port] })]
+}
+
+const urlText = ({ scheme, address, port }: Omit<Url, 'text'>): string =>
+  `${scheme}://${bracketed(address)}:${port}`
+
+/** Returns the peer URL of a new member. It uses TLS as its peers do, which may differ from the clients. Pure. */
+export function newPeerUrl(layout: EtcdLayout, ofPeers: readonly string[]): string {
+  const [only, ...others] = new Set(ofPeers.flatMap((url) => parseUrl(url)?.scheme ?? []))
+  const scheme = (others.length === 0 ? only : undefined) ?? sideOf(layout, 'peerPort').scheme
+  return urlText({ scheme, address: layout.address, port: layout.peerPort })
+}
+
+/** Returns the peer URLs that the member in the configuration of `from` has on a host. Needs no running cluster. */
+export async function peerUrlsFor(
+  context: ActionContext,
+  cluster: Cluster,
+  { from, host }: { readonly from: string; readonly host: string },
+): Promise<readonly string[]> {
+  const move = { from: layoutOn(cluster, from), to: layoutOn(cluster, host), sameHost: from === host }
+  const settings = await settingsAsWritten(context.host(from), move.from)
+  return movedMemberUrls(urlsIn(settings?.get('initial-advertise-peer-urls')), move, 'peerPort')
+}

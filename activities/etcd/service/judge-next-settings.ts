@@ -1,0 +1,236 @@
+import { isIP } from 'node:net'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { bareAddress, isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { forming, same, shown } from '../config/as-run.ts'
+import { sideOf } from '../config/member-urls.ts'
+import { type Found, variableOf } from '../settings/settings-text.ts'
+import type { NextSettings, Placed } from './next-settings.ts'
+import { breaks, type StartFinding } from './start-finding.ts'
+
+export interface SettingsSeen {
+  readonly host: string
+  readonly layout: EtcdLayout
+  /** The member that the inventory has on the host. */
+  readonly member: string | undefined
+  readonly next: NextSettings
+  /** The settings of the running etcd, unless it reads them from a file. */
+  readonly running: ReadonlyMap<string, Found> | undefined
+  /** True if a setting that the running etcd has and the files lack was removed from them. */
+  readonly removalsKnown: boolean
+}
+
+/** Judges the settings of the next start by themselves and against those of the running etcd. Pure. */
+export function judgeNextSettings(seen: SettingsSeen): readonly StartFinding[] {
+  const broken = [...forced(seen), ...conflicts(seen), ...invalid(seen), ...renamed(seen), ...lostUrls(seen)]
+  return [
+    ...broken,
+    ...pending(seen).filter(({ setting }) => broken.every((each) => each.setting?.flag !== setting?.flag)),
+  ]
+}
+
+/** Returns a setting whose value is known without the host. */
+function known({ next }: SettingsSeen, flag: string): Placed | undefined {
+  const setting = next.byFlag.get(flag)
+  return setting && !setting.open && setting.value !== '' ? setting : undefined
+}
+
+const named = ({ flag, way }: Placed): string => (way === 'variable' ? variableOf(flag) : flag)
+
+/** Source: etcd 3.4 to 3.7, `ForceNewCluster` in etcdserver: it acts at every start with data. */
+function forced({ host, next, running }: SettingsSeen): readonly StartFinding[] {
+  const flag = 'force-new-cluster'
+  const setting = next.byFlag.get(flag)
+  if (!setting) return []
+  const effect = 'At its next start etcd removes all other members and leads a cluster of one.'
+  const cure = `Remove ${named(setting)} from ${setting.where} on ${host}. That needs no restart.`
+  if (!setting.open)
+    return same(flag, setting.value, 'true')
+      ? [breaks(flag, `force-new-cluster is set in ${setting.where} on ${host}. ${effect}`, cure, setting)]
+      : []
+  if (running && same(flag, running.get(flag)?.value ?? 'false', 'false')) return []
+  const problem = `${setting.where} on ${host} sets force-new-cluster to ${setting.value}, and that value is unknown. If it is true: ${effect}`
+  return [{ ...breaks(flag, problem, cure, setting), severity: 'unknown' }]
+}
+
+/**
+ * etcd ignores these settings once it has data, but still refuses to start with two of them.
+ * Source: etcd 3.4 to 3.7, `Config.Validate` (`ErrConflictBootstrapFlags`), and `verifyEnv` in pkg/flags.
+ */
+function conflicts(seen: SettingsSeen): readonly StartFinding[] {
+  const { host, next, running } = seen
+  const ways = ['discovery', 'discovery-srv', 'discovery-endpoints', 'initial-cluster']
+  const [one, other] = ways.flatMap((flag) => known(seen, flag) ?? [])
+  // A version that does not know a variable ignores it, as the running etcd shows.
+  const runsWithBoth = [one, other].every((each) => running?.has(each?.flag ?? ''))
+  return [
+    ...(one && other && !runsWithBoth
+      ? [
+          breaks(
+            'conflict',
+            `${one.where} on ${host} sets ${named(one)}, and ${other.where} sets ${named(other)}. etcd refuses to start with both.`,
+            `Remove ${named(one)} there. A member with data needs neither.`,
+            one,
+          ),
+        ]
+      : []),
+    ...next.twice.map(([flag, variable]) =>
+      breaks(
+        'conflict',
+        `${flag.where} on ${host} sets --${flag.flag}, and ${variable.where} sets ${named(variable)}. etcd refuses to start with both.`,
+        'Remove one of them.',
+        variable,
+      ),
+    ),
+  ]
+}
+
+/** Applies the rules that `etcd --version` does not. Source: etcd 3.4 to 3.7, `Config.Validate` and `checkBindURLs`. */
+function invalid(seen: SettingsSeen): readonly StartFinding[] {
+  const { host, next, running } = seen
+  const refused = (setting: Placed | undefined, why: string | false) =>
+    setting && why
+      ? [
+          breaks(
+            'refused-setting',
+            `etcd on ${host} does not start with ${named(setting)}=${setting.value} in ${setting.where}: ${why}.`,
+            'Correct it there.',
+            setting,
+          ),
+        ]
+      : []
+  const oneOf = (flag: string, ...values: readonly string[]) => {
+    const setting = known(seen, flag)
+    return refused(setting, !values.includes(setting?.value ?? '') && `it must be ${values.join(' or ')}`)
+  }
+  const time = (flag: string, byDefault: string) =>
+    Number(
+      next.byFlag.get(flag)?.value ??
+        (next.complete ? byDefault : running && (running.get(flag)?.value ?? byDefault)),
+    )
+  const [beat, election] = [time('heartbeat-interval', '100'), time('election-timeout', '1000')]
+  const listeners = ['peer', 'client', 'client-http', 'metrics'].map((of) => known(seen, `listen-${of}-urls`))
+  return [
+    ...oneOf('initial-cluster-state', 'new', 'existing'),
+    ...oneOf('auto-compaction-mode', 'periodic', 'revision'),
+    ...refused(
+      known(seen, 'election-timeout') ?? known(seen, 'heartbeat-interval'),
+      (beat === 0 || 5 * beat > election || election > 50_000) &&
+        'election-timeout must be at least five times heartbeat-interval, and at most 50000',
+    ),
+    ...listeners.flatMap((setting) =>
+      refused(
+        setting,
+        partsOf(setting?.value).some(({ at }) => at !== '' && at !== 'localhost' && isIP(at) === 0) &&
+          'it listens only on IP addresses',
+      ),
+    ),
+  ]
+}
+
+function partsOf(urls = '') {
+  return [...urls.matchAll(/(https?):\/\/([^,/]*):(\d+)/g)].map(([, scheme = '', at = '', port = '']) => ({
+    scheme,
+    at: bareAddress(at),
+    port: Number(port),
+  }))
+}
+
+/** A member publishes its name at each start. Source: etcd 3.4 to 3.7, `EtcdServer.publishV3` and `publish`. */
+function renamed(seen: SettingsSeen): readonly StartFinding[] {
+  const { host, member, layout, running } = seen
+  const setting = known(seen, 'name')
+  const name = setting?.value ?? (isRemoved(seen, 'name') ? 'default' : undefined)
+  const now = member ?? running?.get('name')?.value
+  if (name === undefined || now === undefined || name === now || name === running?.get('name')?.value)
+    return []
+  const where = setting?.where ?? layout.config.path
+  return [
+    breaks(
+      'identity',
+      `With ${where} on ${host}, ${now} takes the name ${name} at its next start.`,
+      `Set name to ${now} there.`,
+      { flag: 'name', where },
+    ),
+  ]
+}
+
+/** Returns true if the running etcd has a setting that the next start lacks for certain. */
+export function isRemoved({ next, running, removalsKnown }: SettingsSeen, flag: string): boolean {
+  const now = running?.get(flag)
+  if (now === undefined || next.byFlag.has(flag) || !removalsKnown) return false
+  return next.complete || [...next.byFlag.values()].some(({ way }) => way === now.way)
+}
+
+/** Finds URLs that serve the member's address and port less well than those of the running etcd. */
+function lostUrls(seen: SettingsSeen): readonly StartFinding[] {
+  const { host, layout, next, running } = seen
+  const ports = {
+    'listen-client-urls': 'clientPort',
+    'advertise-client-urls': 'clientPort',
+    'listen-peer-urls': 'peerPort',
+  } as const
+  return Object.entries(ports).flatMap(([flag, side]) => {
+    const { address, [side]: port } = sideOf(layout, side)
+    const setting = known(seen, flag)
+    if (!setting && !isRemoved(seen, flag)) return []
+    const [urls, now] = [setting?.value ?? '', running?.get(flag)?.value]
+    const scheme = partsOf(now).find((url) => url.port === port)?.scheme
+    const fit = (text: string) => fitOf(text, { address, port, scheme })
+    // Without a process to compare with, only a listener is judged, and only outside of a container's network.
+    const needed =
+      now === undefined ? Number(!running && flag.startsWith('listen') && !next.inContainer) : fit(now)
+    if (fit(urls) >= needed) return []
+    const where = setting?.where ?? layout.config.path
+    return [
+      breaks(
+        'identity',
+        `${where} on ${host} sets ${flag} to ${urls || 'nothing'}, and ${now === undefined ? `the inventory expects port ${port} of ${address}` : `etcd runs with ${now}`}. After its next start the member would not be reached.`,
+        `Correct ${flag} there. To give the member another address, use etcd-readdress.`,
+        { flag, where },
+      ),
+    ]
+  })
+}
+
+/** Returns 2 if a URL has the address and the port, 1 if one may serve them through DNS or translation, else 0. */
+function fitOf(
+  urls: string,
+  {
+    address,
+    port,
+    scheme,
+  }: { readonly address: string; readonly port: number; readonly scheme: string | undefined },
+): number {
+  const fits = partsOf(urls)
+    .filter((url) => url.port === port && url.scheme === (scheme ?? url.scheme))
+    .map(({ at }) => {
+      if (/^[0.:]*$/.test(at) || normalAddress(at) === normalAddress(address))
+        return isIP(address) === 0 ? 1 : 2
+      return Number(isLoopback(at) === isLoopback(address))
+    })
+  return Math.max(0, ...fits)
+}
+
+/** Lists the other differences between the files and the running etcd. The directories are judged with the host. */
+function pending(seen: SettingsSeen): readonly StartFinding[] {
+  const { host, layout, next, running } = seen
+  if (!running) return []
+  const flags = [...new Set([...next.byFlag.keys(), ...running.keys()])]
+  return flags.flatMap((flag): readonly StartFinding[] => {
+    const [setting, now] = [known(seen, flag), running.get(flag)?.value]
+    const differs = setting ? now === undefined || !same(flag, now, setting.value) : isRemoved(seen, flag)
+    if (!differs || forming.has(flag) || /^(data|wal)-dir$/.test(flag)) return []
+    const where = setting?.where ?? layout.config.path
+    const runs = now === undefined ? `without ${flag}` : `with ${flag} ${shown(flag, now)}`
+    const says = setting ? `says ${shown(flag, setting.value)}` : 'does not set it'
+    return [
+      {
+        kind: 'pending',
+        severity: 'changes',
+        problem: `etcd on ${host} runs ${runs}, and ${where} ${says}.`,
+        cure: 'Restart etcd to apply the file (etcd-rolling-restart), or correct the file.',
+        setting: { flag, where },
+      },
+    ]
+  })
+}

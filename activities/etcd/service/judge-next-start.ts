@@ -1,0 +1,214 @@
+import { certificatesIn } from '../../host/look/judge-certificate.ts'
+import { minorOf } from '../client/versions.ts'
+import type { RefusedSetting } from '../config/refused-settings.ts'
+import { variableOf } from '../settings/settings-text.ts'
+import { isRemoved, judgeNextSettings, type SettingsSeen } from './judge-next-settings.ts'
+import type { SeenTlsFile, StartFiles } from './start-files.ts'
+import { breaks, type StartFinding } from './start-finding.ts'
+import type { StartSources } from './start-sources.ts'
+
+export type { StartFinding } from './start-finding.ts'
+
+export interface NextStart extends SettingsSeen {
+  readonly sources: StartSources
+  readonly files: StartFiles
+  /** The settings that the installed program does not accept. */
+  readonly refused: readonly RefusedSetting[]
+  readonly hasConfig: boolean
+  /** True if the paths in the settings could be converted to those of the host. */
+  readonly pathsKnown: boolean
+  readonly nowMs: number
+  /** The version of the cluster, or "". Needed only if the next start runs a lower version. */
+  readonly clusterVersion: string
+}
+
+/** Returns what the next start of etcd on a host does differently, and what prevents it. Pure. */
+export function judgeNextStart(seen: NextStart): readonly StartFinding[] {
+  const first = [
+    ...service(seen),
+    ...program(seen),
+    ...refusedSettings(seen),
+    ...directories(seen),
+    ...certificates(seen),
+  ]
+  const settings = judgeNextSettings(seen).filter(({ setting }) =>
+    first.every((each) => !setting || each.setting?.flag !== setting.flag),
+  )
+  const forces = ({ kind }: StartFinding) => Number(kind === 'force-new-cluster')
+  return [...first, ...settings].toSorted((one, other) => forces(other) - forces(one))
+}
+
+function service({ host, layout, sources, files, hasConfig }: NextStart): readonly StartFinding[] {
+  const { unit, missing, fenced, running } = sources
+  const name = layout.service.manager === 'systemd' ? layout.service.unit : 'etcd'
+  const load = unit.get('LoadState') ?? 'loaded'
+  if (load === 'masked')
+    return [
+      breaks(
+        'fence',
+        `${name} is masked on ${host}, so etcd cannot start there.`,
+        `If it should, run systemctl unmask ${name} there.`,
+      ),
+    ]
+  if (load !== 'loaded')
+    return [
+      breaks(
+        'service',
+        `systemd on ${host} cannot load ${name} (${load}).`,
+        `See systemctl status ${name} there and correct the unit, or correct etcd.service in the inventory.`,
+      ),
+    ]
+  const needsConfig =
+    !hasConfig &&
+    (layout.config.format !== 'environment' ||
+      (running?.settings.has('config-file') === false &&
+        unit.size === 0 &&
+        [...running.settings.values()].some(({ way }) => way === 'variable')))
+  const gone = new Set([...missing, ...(needsConfig ? [layout.config.path] : [])])
+  return [
+    fenced &&
+      breaks(
+        'fence',
+        `etcd is fenced on ${host}, so it cannot start there.`,
+        'If it should, lift the fence with the action service.enable.',
+      ),
+    unit.get('NeedDaemonReload') === 'yes' &&
+      breaks(
+        'service',
+        `The files of ${name} on ${host} changed after systemd read them, so a reload or a reboot changes how etcd starts.`,
+        `Check them with systemctl cat ${name}, then run systemctl daemon-reload there.`,
+      ),
+    files.unknownUser &&
+      breaks(
+        'service',
+        `${name} on ${host} runs as ${unit.get('User')}, and the host has no such user.`,
+        'Create the user, or correct the unit.',
+      ),
+    ...[...gone].map((path) =>
+      breaks(
+        'config',
+        `${host} has no file ${path}, which the start of etcd needs.`,
+        'Put it back, or correct the inventory.',
+      ),
+    ),
+  ].filter((finding) => finding !== false)
+}
+
+/** Source: etcd's upgrade and downgrade guides: a member changes by one minor version, and down only after a downgrade. */
+function program({ host, sources, clusterVersion }: NextStart): readonly StartFinding[] {
+  const { notRunnable, program: next, running } = sources
+  const gone = notRunnable.map((path) =>
+    breaks(
+      'program',
+      `${path} on ${host} is missing or not executable, so etcd cannot start there.`,
+      'Install it again.',
+    ),
+  )
+  if (!next) return gone
+  if (next.version === '')
+    return [...gone, breaks('program', `${next.path} on ${host} does not run.`, 'Install it again.')]
+  const now = running?.otherVersion ?? ''
+  if (now === '' || now === next.version) return gone
+  const problem = `etcd ${now} runs on ${host}, and its next start runs ${next.version} (${next.path}).`
+  const step = minorOf(next.version) - minorOf(now)
+  const isTooOld = step < 0 && (clusterVersion === '' || minorOf(next.version) < minorOf(clusterVersion))
+  return [
+    ...gone,
+    isTooOld || step > 1
+      ? breaks(
+          'program',
+          `${problem} etcd does not start after such a change.`,
+          `Install ${now} there again. Change versions with etcd-rolling-upgrade or etcd-downgrade.`,
+        )
+      : {
+          kind: 'program',
+          severity: 'changes',
+          problem,
+          cure: `Finish the upgrade (etcd-rolling-upgrade), or install ${now} there again.`,
+        },
+  ]
+}
+
+function refusedSettings({ host, next, refused }: NextStart): readonly StartFinding[] {
+  return refused
+    .filter(({ ignored }) => !ignored)
+    .map(({ flag, way, why }) => {
+      const where = next.byFlag.get(flag)?.where ?? ''
+      const name = way === 'variable' ? variableOf(flag) : `--${flag}`
+      return breaks(
+        'refused-setting',
+        `etcd on ${host} does not start with these settings: it refuses ${name} in ${where} (${why}).`,
+        'Correct or remove it there.',
+        { flag, where },
+      )
+    })
+}
+
+function directories(seen: NextStart): readonly StartFinding[] {
+  const { host, layout, next, running, files, pathsKnown } = seen
+  const elsewhere = (flag: string, isSame: boolean, expected: string): readonly StartFinding[] => {
+    const setting = next.byFlag.get(flag)
+    const now = running?.get(flag)?.value
+    if (setting?.open) return []
+    const differs = setting
+      ? setting.value !== now && (pathsKnown ? !isSame : now !== undefined)
+      : flag === 'wal-dir'
+        ? layout.walDir !== undefined && (next.complete || isRemoved(seen, flag))
+        : isRemoved(seen, flag)
+    if (!differs) return []
+    const where = setting?.where ?? layout.config.path
+    return [
+      breaks(
+        'other-data',
+        `${where} on ${host} sets ${flag} to ${setting?.value ?? 'nothing'}, and ${now === undefined ? `the inventory says ${expected}` : `etcd runs with ${now}`}. At its next start etcd would use other data.`,
+        now === undefined ? `Correct ${flag} there, or the inventory.` : `Set ${flag} to ${now} there.`,
+        { flag, where },
+      ),
+    ]
+  }
+  return [
+    ...elsewhere('data-dir', files.sameData, layout.dataDir),
+    ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the log is in the data directory'),
+    ...(files.unwritable === ''
+      ? []
+      : [
+          breaks(
+            'permission',
+            `etcd's user on ${host} cannot write to ${files.unwritable}, so etcd cannot start there.`,
+            `Make that user the owner of ${layout.dataDir} and all in it, and check that the file system is writable.`,
+          ),
+        ]),
+  ]
+}
+
+function certificates({ host, next, files, nowMs }: NextStart): readonly StartFinding[] {
+  const byPath = new Map(files.tls.toReversed().map((file) => [file.path, file]))
+  return [...byPath.values()].flatMap((file) => {
+    const [problem, cure] = fileProblem(file, nowMs) ?? []
+    if (problem === undefined || cure === undefined) return []
+    const setting = { flag: file.flag, where: next.byFlag.get(file.flag)?.where ?? '' }
+    return [breaks('certificate', `${file.path} on ${host} (${file.flag}) ${problem}.`, cure, setting)]
+  })
+}
+
+function fileProblem(
+  { flag, state, pem }: SeenTlsFile,
+  nowMs: number,
+): readonly [string, string] | undefined {
+  if (state === 'missing') return ['is missing, so etcd cannot start there', 'Put it back.']
+  if (state === 'unreadable')
+    return ["cannot be read by etcd's user, so etcd cannot start there", 'Correct its owner or mode.']
+  if (state === 'otherKey')
+    return ['is not the key of its certificate, so etcd cannot start there', 'Replace one of them.']
+  if (!/(cert|ca)-file$/.test(flag)) return undefined
+  const all = certificatesIn(pem)
+  if (all.length === 0) return ['contains no certificate in PEM format', 'Put the certificate back.']
+  // One valid authority is enough. Of a chain, the first certificate is the member's.
+  const ends = (flag.endsWith('ca-file') ? all : all.slice(0, 1)).map(({ validTo }) => Date.parse(validTo))
+  const end = Math.max(...ends)
+  if (end >= nowMs) return undefined
+  return [
+    `expired on ${new Date(end).toISOString().slice(0, 10)}, so new connections fail`,
+    'Renew it (etcd-renew-certificates).',
+  ]
+}

@@ -1,0 +1,190 @@
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { ActionError } from '../../common/failure.ts'
+import { formatOf, settingsFound } from '../config/config-file.ts'
+import { processSettings } from '../config/running-etcd.ts'
+import { environmentSettings } from '../settings/environment-file.ts'
+import { scriptSettings } from '../settings/script-settings.ts'
+import type { Found, SettingChanges } from '../settings/settings-text.ts'
+import { unitSettings } from '../settings/unit-settings.ts'
+import type { SourceText, StartSources } from './start-sources.ts'
+
+/** A setting, with the file or other place that has it. */
+export interface Placed extends Found {
+  readonly flag: string
+  readonly where: string
+}
+
+/** The settings that etcd gets at its next start. */
+export interface NextSettings {
+  readonly byFlag: ReadonlyMap<string, Placed>
+  /** Flags in the unit for which there is also a variable. */
+  readonly twice: readonly (readonly [flag: Placed, variable: Placed])[]
+  /** True if no script stands between the files and etcd, so that a setting which they lack is not set. */
+  readonly complete: boolean
+  /** True if the start uses a program that gives etcd another root directory. */
+  readonly inContainer: boolean
+}
+
+/**
+ * Combines the configuration file with the other sources of a start. `changes` are made to the file first. `isNew`: the text is not written yet. Throws
+ * `ActionError` if the file cannot be parsed. Pure.
+ */
+export function nextSettings(
+  layout: Pick<EtcdLayout, 'config' | 'service'>,
+  text: string | undefined,
+  { texts, unit }: Pick<StartSources, 'texts' | 'unit'>,
+  { changes = {}, isNew = false }: { readonly changes?: SettingChanges; readonly isNew?: boolean } = {},
+): NextSettings {
+  const { path, format } = layout.config
+  const { manager } = layout.service
+  const own = withChanges(
+    text === undefined ? [] : placed(settingsFound(formatOf(layout, text), text), path),
+    {
+      changes,
+      path,
+      way: format === 'yaml' ? 'file' : format === 'environment' ? 'variable' : 'flag',
+    },
+  )
+  const inUnit = texts.filter(({ kind }) => kind === 'unit').flatMap(unitSlots)
+  const isOwn = ({ where }: { readonly where: string }) => where === path
+  const sourced = texts.flatMap((source) =>
+    isOwn(source) ? [...settingsIn(source).filter(({ value }) => value === ''), ...own] : settingsIn(source),
+  )
+  // A drop-in may replace the command in the unit's own file, so of that file only the changes count.
+  const all = texts.some(isOwn)
+    ? sourced
+    : inUnit.some(isOwn) && !isNew
+      ? [
+          ...sourced.filter((each) => !(isOwn(each) && each.flag in changes)),
+          ...own.filter(({ flag }) => flag in changes),
+        ]
+      : [...sourced.filter((each) => !isOwn(each)), ...own]
+  const byWay = (way: Found['way']) =>
+    new Map(all.filter((each) => each.way === way).map((each) => [each.flag, each]))
+  const [flags, variables] = [
+    byWay('flag'),
+    new Map([...byWay('variable')].filter(([, { value }]) => value !== '')),
+  ]
+  const scripts = texts.filter(({ kind }) => kind === 'script').map((script) => script.text)
+  const command = unit.get('ExecStart') ?? ''
+  const direct = /^\{ path=(\S*\/)?etcd ;/.test(command) && scripts.length === 0
+  const ownFile = byWay('file')
+  const given = new Map([...variables, ...flags])
+  return {
+    // etcd ignores flags and variables if it has a configuration file.
+    byFlag: format === 'yaml' && given.has('config-file') ? ownFile : new Map([...given, ...ownFile]),
+    twice: [...flags.values()].flatMap((flag) => {
+      const variable = variables.get(flag.flag)
+      const certain =
+        direct && format !== 'yaml' && inUnit.some((each) => each.flag === flag.flag && each.way === 'flag')
+      return variable && certain ? [[flag, variable] as const] : []
+    }),
+    complete: direct || format === 'yaml' || format === 'manifest',
+    inContainer:
+      manager === 'docker' ||
+      ['RootDirectory', 'RootImage', 'BindPaths', 'BindReadOnlyPaths'].some((name) => unit.get(name)) ||
+      [command, ...scripts].some((each) => containerTools.test(withoutComments(each))),
+  }
+}
+
+/** Includes the programs with which a script hands the start on, because Quorate does not see what they run. */
+const containerTools =
+  /\b(docker|podman|nerdctl|ctr|crictl|rkt|runc|chroot|unshare|bwrap|systemctl|systemd-run|snap)\b/
+
+function placed(found: ReadonlyMap<string, Found>, where: string): readonly Placed[] {
+  return [...found].map(([flag, { value, way, open }]) => ({ flag, value, way, open, where }))
+}
+
+function withChanges(
+  settings: readonly Placed[],
+  {
+    changes,
+    path,
+    way,
+  }: { readonly changes: SettingChanges; readonly path: string; readonly way: Found['way'] },
+): readonly Placed[] {
+  const added = Object.entries(changes).flatMap(([flag, value]) => {
+    const former = settings.find((each) => each.flag === flag)
+    return value === null ? [] : [{ flag, value, way: former?.way ?? way, open: false, where: path }]
+  })
+  return [...settings.filter(({ flag }) => !(flag in changes)), ...added]
+}
+
+function settingsIn(source: SourceText): readonly Placed[] {
+  const { kind, where, text } = source
+  switch (kind) {
+    case 'words':
+      return placed(processSettings(text) ?? new Map(), where)
+    case 'variables':
+      return environmentSettings(text).slots.map(({ flag, value, way, open }) => ({
+        flag,
+        value,
+        way,
+        open,
+        where,
+      }))
+    case 'unit':
+      return unitSlots(source)
+    case 'script':
+      return wrapperSettings(source)
+  }
+}
+
+/** `systemctl cat` begins each file with a comment that names it. A unit that starts a wrapper still has variables. */
+function unitSlots({ where, text }: SourceText): readonly Placed[] {
+  const files = [...text.matchAll(/^# (\/\S+\.(?:service|conf))$/gm)]
+  const fileAt = (offset: number) => files.findLast(({ index }) => index <= offset)?.[1] ?? where
+  const parsed = ifParsed(() => unitSettings(text))
+  const { slots = [] } = parsed ?? ifParsed(() => unitSettings(`${text}\n[Service]\nExecStart=/etcd\n`)) ?? {}
+  const command =
+    text
+      .replaceAll('\\\n', ' ')
+      .split(/^ExecStart=\s*$/m)
+      .at(-1)
+      ?.match(/^ExecStart=.*/gm)
+      ?.join('\n') ?? ''
+  return [
+    ...slots.map(({ flag, value, way, open, drop }) => ({
+      flag,
+      value,
+      way,
+      open,
+      where: fileAt(drop.start),
+    })),
+    ...(parsed ? [] : forcedIn(command, where)),
+  ]
+}
+
+/** Reads a script that the inventory does not name as configuration. Its conditional parts may not run. */
+function wrapperSettings({ where, text }: SourceText): readonly Placed[] {
+  const plain = withoutComments(text).replace(
+    /^[ \t]*(?:if\b[^]*?\bfi|case\b[^]*?\besac)\b|(?:&&|\|\|).*/gm,
+    '',
+  )
+  const { slots = [] } = ifParsed(() => scriptSettings(plain)) ?? {}
+  const flags = slots.filter(({ way }) => way === 'flag')
+  return [
+    ...flags.map(({ flag, value, way, open }) => ({ flag, value, way, open, where })),
+    ...forcedIn(plain, where),
+  ]
+}
+
+function forcedIn(text: string, where: string): readonly Placed[] {
+  const forced =
+    /(?<![\w-])--?force-new-cluster(?![\w=-])|(?:-force-new-cluster|ETCD_FORCE_NEW_CLUSTER)=["']?(?:1|t|true)\b/i
+  return forced.test(text)
+    ? [{ flag: 'force-new-cluster', value: 'true', way: 'flag', open: false, where }]
+    : []
+}
+
+const withoutComments = (text: string): string => text.replace(/(^|[ \t])#.*/gm, '')
+
+/** Returns `undefined` for a text that does not start etcd. */
+function ifParsed<Value>(parse: () => Value): Value | undefined {
+  try {
+    return parse()
+  } catch (error) {
+    if (error instanceof ActionError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,154 @@
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../action/action.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt } from '../../common/failure.ts'
+import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { minorOf } from '../client/versions.ts'
+import { naming, readConfig } from '../config/config-file.ts'
+import { tlsPaths } from '../config/model-settings.ts'
+import { mountsOn, pathOnHost } from '../config/mounts.ts'
+import { refusedSettings } from '../config/refused-settings.ts'
+import { inspectAsItIs } from '../look/as-it-is.ts'
+import { podCanStart } from '../managers/static-pod.ts'
+import type { SettingChanges } from '../settings/settings-text.ts'
+import { judgeNextStart, type NextStart } from './judge-next-start.ts'
+import { type NextSettings, nextSettings } from './next-settings.ts'
+import { readStartFiles } from './start-files.ts'
+import { findingText, type StartFinding } from './start-finding.ts'
+import { readStartSources, type StartSources } from './start-sources.ts'
+import type { Where } from './stopping.ts'
+
+/** What a run does to a host before the start. */
+export interface Planned {
+  /** The text that the configuration file will have, for this member. */
+  readonly config?: { readonly text: string; readonly member: string }
+  readonly changes?: SettingChanges
+}
+
+/**
+ * Finds what will break or change the next start of etcd on a host: in its settings wherever they are, its service, its
+ * program, its certificates and its directories. Only reads, and works while etcd is down. A host that cannot be read
+ * gives a finding of unknown severity.
+ */
+export async function nextStartFindings(
+  context: ActionContext,
+  where: Where,
+  planned: Planned = {},
+): Promise<readonly StartFinding[]> {
+  const cluster = clusterNamed(context.inventory, where.cluster)
+  const layout = layoutOn(cluster, where.host)
+  const member = planned.config?.member ?? memberOn(cluster, where.host)
+  const host = context.host(where.host)
+  const [seen, ofPod] = await Promise.all([
+    attempt(() => readNextStart(host, layout, planned)),
+    podFindings(host, layout),
+  ])
+  if ('value' in seen) {
+    const { program, running } = seen.value.sources
+    const goesDown =
+      program && running?.otherVersion && minorOf(program.version) < minorOf(running.otherVersion)
+    const clusterVersion = goesDown ? (await inspectAsItIs(context, cluster.name)).clusterVersion : ''
+    return [...judgeNextStart({ ...seen.value, member, clusterVersion }), ...ofPod]
+  }
+  const problem = `It is unknown whether etcd would start on ${where.host}: ${seen.why}`
+  return [{ kind: 'unread', severity: 'unknown', problem, cure: 'Correct that first.' }]
+}
+
+async function podFindings(host: RemoteHost, { service }: EtcdLayout): Promise<readonly StartFinding[]> {
+  const answer = service.manager === 'static-pod' ? await podCanStart(host, service) : yes
+  if (answer.is === 'yes') return []
+  const severity = answer.is === 'no' ? 'breaks' : 'unknown'
+  return [{ kind: 'service', severity, problem: answer.why, cure: 'Correct that first.' }]
+}
+
+/** Answers whether a start may be made in spite of its findings. */
+export function isStartSound(findings: readonly StartFinding[]): Answer {
+  return allOf(
+    findings
+      .filter(({ severity }) => severity !== 'changes')
+      .map((finding) => (finding.severity === 'breaks' ? no : unknown)(findingText(finding))),
+  )
+}
+
+async function readNextStart(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  planned: Planned,
+): Promise<Omit<NextStart, 'member' | 'clusterVersion'>> {
+  const reads = [readConfig(host, layout), readStartSources(host, layout), mountsOn(host, layout)] as const
+  await waitForAll<unknown>(reads)
+  const [written, found, mounts] = await Promise.all(reads)
+  const isNew = planned.config !== undefined
+  const toBeWritten = (path: string) => isNew && path === layout.config.path
+  const sources = { ...found, missing: found.missing.filter((path) => !toBeWritten(path)) }
+  const text = planned.config?.text ?? written
+  const next = await settingsOn(host, layout, { text, sources, isNew, changes: planned.changes ?? {} })
+  const { running, program } = sources
+  const isPod = layout.config.format === 'manifest'
+  const pathsKnown = isPod || mounts !== undefined || !(running ? running.inContainer : next.inContainer)
+  const known = [...next.byFlag.values()].filter(({ open, value }) => !open && value !== '')
+  const onHost = (flag: string) => {
+    const path = known.find((each) => each.flag === flag)?.value.replace(/(?<=.)\/+$/, '') ?? ''
+    return isPod ? path : pathOnHost(mounts, path)
+  }
+  // systemd makes /run/credentials at the start, and a command before the start may make any file.
+  const madeAtStart = (path: string) =>
+    path.startsWith('/run/') || (!running && sources.unit.has('ExecStartPre'))
+  const tls = tlsPaths
+    .map((flag) => ({ flag, path: onHost(flag) }))
+    .filter(({ path }) => pathsKnown && path.startsWith('/') && !madeAtStart(path))
+  const asked = { tls, user: userOf(sources, next), dataDir: onHost('data-dir'), walDir: onHost('wal-dir') }
+  const tried = known.filter(({ way }) => way !== 'file')
+  const runsProgram = program !== undefined && program.version !== '' && !next.inContainer && tried.length > 0
+  const [files, refused] = await Promise.all([
+    readStartFiles(host, layout, asked),
+    runsProgram ? refusedSettings(host, program.path, tried) : [],
+  ])
+  const comparable = running !== undefined && !running.settings.has('config-file')
+  return {
+    ...{ host: host.name, layout, sources, next, files, refused, nowMs: Date.now() },
+    hasConfig: text !== undefined,
+    // etcd resolves a relative path in a directory that is unknown here.
+    pathsKnown: pathsKnown && !/^[^/]/.test(asked.dataDir),
+    running: comparable ? seenLikeFiles(running.settings, isPod) : undefined,
+    removalsKnown: next.complete || running?.olderThanConfig === true,
+  }
+}
+
+/** The settings of a manifest have the paths of the host, so those of the process do not compare. */
+function seenLikeFiles<Value extends { readonly value: string }>(
+  settings: ReadonlyMap<string, Value>,
+  isPod: boolean,
+): ReadonlyMap<string, Value> {
+  return isPod ? new Map([...settings].filter(([, { value }]) => !value.startsWith('/'))) : settings
+}
+
+interface Written {
+  readonly text: string | undefined
+  readonly sources: StartSources
+  readonly changes: SettingChanges
+  readonly isNew: boolean
+}
+
+/** Follows `config-file` if the settings name one, because etcd then reads nothing else. */
+async function settingsOn(host: RemoteHost, layout: EtcdLayout, written: Written): Promise<NextSettings> {
+  const { text, sources } = written
+  const next = naming(host, layout, () => nextSettings(layout, text, sources, written))
+  const file = next.byFlag.get('config-file')
+  if (!file || file.open) return next
+  const other = { ...layout, config: { format: 'yaml', path: file.value } } as const
+  const read = await readConfig(host, other)
+  if (read === undefined) return next
+  const { byFlag } = naming(host, other, () => nextSettings(other, read, { texts: [], unit: sources.unit }))
+  return { ...next, byFlag, twice: [], complete: true }
+}
+
+/** Returns etcd's user for `readStartFiles`, or "" if more than its user decides what it may open. */
+function userOf({ unit, running }: StartSources, { inContainer }: NextSettings): string {
+  const grants = ['SupplementaryGroups', 'AmbientCapabilities', 'ExecStartPre'].some((name) => unit.get(name))
+  if (grants || inContainer || running?.inContainer || unit.get('DynamicUser') === 'yes') return ''
+  const name = unit.get('User')
+  return name ? `${name}:${unit.get('Group') ?? ''}` : unit.size > 0 ? '' : (running?.user ?? '')
+}

@@ -1,0 +1,133 @@
+import type { ActionContext, Precondition } from '../../action/action.ts'
+import { allOf, type Answer, yes } from '../../common/answer.ts'
+import { answerOf } from '../../common/answer-of.ts'
+import { attempt } from '../../common/failure.ts'
+import { clusterNamed, memberOn } from '../../common/look-up.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import { EtcdError } from '../client/errors.ts'
+import { asChanges } from '../config/config-plan.ts'
+import { serviceFacts } from '../managers/proof.ts'
+import { refuseStaticPod } from '../managers/static-pod.ts'
+import { isStartSound, nextStartFindings } from './next-start.ts'
+import type { StartFinding } from './start-finding.ts'
+import { placeOf, type Where } from './stopping.ts'
+
+export const serviceManagerRight: Precondition<Where> = {
+  name: 'service-manager-right',
+  requires: 'If the kubelet runs etcd on the host, the inventory names it as the service manager.',
+  inputs: ['cluster', 'host'],
+  check: async (where, context) => {
+    const { host, layout } = placeOf(where, context)
+    return answerOf(() => refuseStaticPod(host, layout))
+  },
+}
+
+/** Makes a precondition for one host into one for several. */
+export function onHosts(
+  precondition: Precondition<Where>,
+): Precondition<{ readonly cluster: string; readonly hosts: readonly string[] }> {
+  return {
+    ...precondition,
+    inputs: ['cluster', 'hosts'],
+    check: async ({ cluster, hosts }, context) =>
+      allOf(await waitForAll(hosts.map((host) => precondition.check({ cluster, host }, context)))),
+  }
+}
+
+/** The actions that change how etcd starts on a host. */
+const changeTheStart = [
+  ...['etcd.config.write', 'etcd.config.set', 'etcd.config.restore', 'service.enable'],
+  ...['etcd.certificates.put', 'etcd.certificates.restore', 'etcd.binary.switch', 'etcd.binary.restore'],
+]
+
+const soundStart =
+  'Nothing on the host breaks the next start of etcd: no force-new-cluster; no other name, directory or port than the member has; no setting that etcd refuses; no missing, unreadable or expired file; no fence, and no masked or changed unit.'
+
+/** Unlike the rest of a start, the service is not prepared by a run, unless the configuration is its unit or script. */
+function isOfService({ kind }: StartFinding, where: Where, context: ActionContext): boolean {
+  const { format } = placeOf(where, context).layout.config
+  return kind === 'service' && format !== 'unit' && format !== 'script'
+}
+
+export const serviceInstalled: Precondition<Where> = {
+  name: 'service-installed',
+  requires: 'The service manager of the host can start etcd.',
+  inputs: ['cluster', 'host'],
+  check: (where, context) => mayStart(where, context, (finding) => isOfService(finding, where, context)),
+}
+
+export const nextStartSound: Precondition<Where> = {
+  name: 'next-start-sound',
+  requires: soundStart,
+  inputs: ['cluster', 'host'],
+  establishedBy: [...changeTheStart, 'dir.activate', 'dir.restore', 'dir.setAside'],
+  check: (where, context) => mayStart(where, context, (finding) => !isOfService(finding, where, context)),
+}
+
+export const restartSound: Precondition<Where> = {
+  name: 'next-start-sound',
+  requires: soundStart,
+  inputs: ['cluster', 'host'],
+  establishedBy: changeTheStart,
+  check: async (where, context) => isStartSound(await nextStartFindings(context, where)),
+}
+
+async function mayStart(
+  where: Where,
+  context: ActionContext,
+  counts: (finding: StartFinding) => boolean,
+): Promise<Answer> {
+  const answer = isStartSound((await sharedFindings(where, context)).filter(counts))
+  return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
+}
+
+/** The reads that are under way, so that the preconditions of one step ask the host once. */
+const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFinding[]>>>()
+
+function sharedFindings({ cluster, host }: Where, context: ActionContext): Promise<readonly StartFinding[]> {
+  const reads = reading.get(context) ?? new Map<string, Promise<readonly StartFinding[]>>()
+  const key = `${cluster} ${host}`
+  const read =
+    reads.get(key) ?? nextStartFindings(context, { cluster, host }).finally(() => reads.delete(key))
+  reading.set(context, reads.set(key, read))
+  return read
+}
+
+/** Returns true if etcd is seen to run with its data. A start then does nothing, as in the undo of a stop that failed. */
+export async function runsAlready(where: Where, context: ActionContext): Promise<boolean> {
+  const { host, layout } = placeOf(where, context)
+  const facts = await attempt(() => serviceFacts(host, layout))
+  return 'value' in facts && facts.value.service === 'running' && facts.value.dataDir === 'open'
+}
+
+interface Stop extends Where {
+  readonly forGood: boolean
+  readonly settings: Readonly<Record<string, string>>
+  readonly newCertificates: boolean
+}
+
+/** A member that serves is stopped only if it can come back. Other stops take nothing away from the cluster. */
+export const comesBack: Precondition<Stop> = {
+  name: 'next-start-sound',
+  requires: `${soundStart} This applies to a member that serves and is not stopped for good.`,
+  inputs: ['cluster', 'host', 'forGood', 'settings', 'newCertificates'],
+  establishedBy: changeTheStart,
+  check: async (stop, context) => {
+    const member = memberOn(clusterNamed(context.inventory, stop.cluster), stop.host)
+    if (stop.forGood || context.quorum === 'lost' || member === undefined) return yes
+    const findings = await nextStartFindings(context, stop, { changes: asChanges(stop.settings) })
+    const answer = isStartSound(
+      findings.filter(({ kind }) => kind !== 'certificate' || !stop.newCertificates),
+    )
+    return answer.is === 'yes' || (await isSeenNotToServe(stop, context)) ? yes : answer
+  },
+}
+
+async function isSeenNotToServe({ cluster, host }: Where, context: ActionContext): Promise<boolean> {
+  try {
+    return (await context.cluster(cluster).endpoint(host).status({ signal: context.signal })).leader === '0'
+  } catch (error) {
+    if (error instanceof EtcdError) return error.silence === 'refused' || error.silence === 'frozen'
+    throw error
+  }
+}
