@@ -21,6 +21,10 @@ inputs:
   to:
     type: host
     description: The host for the new member, one of the cluster's spares
+  peerUrls:
+    type: list
+    default: []
+    description: "Peer URLs of the new member. Default: one with the host's address and the scheme of the other peers"
   backup:
     type: boolean
     default: true
@@ -100,6 +104,7 @@ steps:
         member: '${{ vars.model }}',
         host: '${{ inputs.to }}',
         joining: true,
+        matching: true,
         without: '${{ vars.down.map(m, m.host) }}',
       }
     onFailure: fail
@@ -115,10 +120,23 @@ steps:
     uses: etcd.backup
     with: { cluster: '${{ inputs.cluster }}' }
 
+  - name: "${{ inputs.to }}: give it the members' version of etcd"
+    if: has(steps.destination.otherVersion) && steps.destination.otherVersion
+    uses: etcd.binary.match
+    with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.to }}', from: '${{ vars.modelHost }}' }
+    undo:
+      - uses: etcd.binary.restore
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.to }}' }
+        skippable: true
+
   - id: add
     name: '${{ inputs.name }}: add it as a learner'
     uses: etcd.member.add
-    with: { cluster: '${{ inputs.cluster }}', member: '${{ inputs.name }}', host: '${{ inputs.to }}' }
+    with:
+      cluster: '${{ inputs.cluster }}'
+      member: '${{ inputs.name }}'
+      host: '${{ inputs.to }}'
+      peerUrls: '${{ inputs.peerUrls }}'
     undo:
       - name: '${{ inputs.name }}: remove it again'
         uses: etcd.member.withdraw

@@ -42,7 +42,7 @@ steps:
         else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
       - that: steps.before.healthy && (steps.before.agree || steps.before.skew > 0 && !steps.before.comparable)
         else: 'Members of ${{ inputs.cluster }} are unhealthy or hold different data.'
-      - that: steps.before.margin >= 1
+      - that: steps.before.margin >= 1 || steps.before.members.size() == 1
         else: '${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters, margin ${{ steps.before.margin }}). Add members first (etcd-expand).'
 
   # The run ends here if a kubelet runs etcd and the inventory names another service manager.
@@ -66,6 +66,14 @@ steps:
     assert:
       - that: steps.plan.problems.size() == 0
         else: "${{ inputs.cluster }} cannot be downgraded from ${{ steps.before.newestVersion }} to ${{ inputs.version }}: ${{ steps.plan.problems.join(' ') }}"
+
+  - id: consent
+    name: '${{ inputs.cluster }} does not answer while its only member is down'
+    if: steps.before.voters == 1
+    approve:
+      message: |
+        ${{ inputs.cluster }} has only one member. It does not answer from the stop of that member until its start,
+        usually for some seconds. Change it to ${{ inputs.version }} now?
 
   - name: ask etcd whether it can be downgraded
     uses: etcd.downgrade
@@ -140,7 +148,7 @@ steps:
         with: { cluster: '${{ inputs.cluster }}', hash: false }
 
       - id: leadership
-        if: steps.now.leader == member.name
+        if: steps.now.leader == member.name && steps.before.voters > 1
         steps:
           - uses: etcd.leader.move
             with: { cluster: '${{ inputs.cluster }}', from: '${{ member.name }}' }
@@ -148,7 +156,12 @@ steps:
       - id: stop
         name: '${{ member.name }}: stop etcd on ${{ member.host }}'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        with:
+          {
+            cluster: '${{ inputs.cluster }}',
+            host: '${{ member.host }}',
+            alone: '${{ steps.before.voters == 1 }}',
+          }
         undo:
           - name: '${{ member.name }}: start etcd ${{ member.version }} on ${{ member.host }} again'
             uses: service.start
@@ -177,7 +190,12 @@ steps:
         with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
         undo:
           - uses: service.stop
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+            with:
+              {
+                cluster: '${{ inputs.cluster }}',
+                host: '${{ member.host }}',
+                alone: '${{ steps.before.voters == 1 }}',
+              }
 
       - id: joined
         name: '${{ member.name }} is healthy on ${{ inputs.version }}, and stays so'

@@ -101,6 +101,7 @@ steps:
                 member: '${{ vars.first }}',
                 host: '${{ turn.host }}',
                 joining: true,
+                matching: true,
                 without: '${{ steps.before.members.filter(m, !m.healthy).map(m, m.host) }}',
               }
             onFailure: fail

@@ -54,11 +54,18 @@ steps:
     set:
       from: '${{ steps.before.byName[inputs.member].host }}'
       id: '${{ steps.before.byName[inputs.member].id }}'
+      peerUrls: '${{ steps.before.byName[inputs.member].peerUrls }}'
 
   - id: destination
     name: '${{ inputs.to }}: check that ${{ inputs.member }} can run there'
     uses: etcd.destination.check
-    with: { cluster: '${{ inputs.cluster }}', member: '${{ inputs.member }}', host: '${{ inputs.to }}' }
+    with:
+      {
+        cluster: '${{ inputs.cluster }}',
+        member: '${{ inputs.member }}',
+        host: '${{ inputs.to }}',
+        matching: true,
+      }
     onFailure: fail
 
   - name: '${{ inputs.to }} can take the member'
@@ -66,6 +73,15 @@ steps:
     assert:
       - that: steps.destination.problems.size() == 0
         else: "${{ inputs.member }} cannot move to ${{ inputs.to }}: ${{ steps.destination.problems.join(' ') }}"
+
+  - name: "${{ inputs.to }}: give it the members' version of etcd"
+    if: has(steps.destination.otherVersion) && steps.destination.otherVersion
+    uses: etcd.binary.match
+    with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.to }}', from: '${{ vars.from }}' }
+    undo:
+      - uses: etcd.binary.restore
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.to }}' }
+        skippable: true
 
   # Another member gives the backup, so both can be done at the same time.
   - name: take a backup, and copy the data directory of ${{ inputs.member }} while it runs
@@ -150,6 +166,7 @@ steps:
                     cluster: '${{ inputs.cluster }}',
                     member: '${{ inputs.member }}',
                     host: '${{ vars.from }}',
+                    peerUrls: '${{ vars.peerUrls }}',
                   }
 
   - name: '${{ inputs.member }}: put the copy in place'

@@ -107,7 +107,7 @@ steps:
         onFailure: continue
       - name: '${{ inputs.member }}: stop etcd on ${{ vars.from }}'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}' }
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}', forGood: true }
       - name: '${{ inputs.member }}: prevent it from starting on ${{ vars.from }}'
         uses: service.disable
         with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}' }
@@ -144,7 +144,7 @@ steps:
     steps:
       - name: '${{ inputs.member }}: stop etcd on ${{ vars.from }}'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}' }
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}', forGood: true }
       - name: '${{ inputs.member }}: prevent it from starting on ${{ vars.from }}'
         uses: service.disable
         with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.from }}' }

@@ -109,8 +109,8 @@ steps:
       - that: steps.old.sshReachable || vars.from != inputs.to
         else: 'SSH cannot reach ${{ vars.from }}, so the new member cannot run there. Choose another host.'
 
+  # This also holds for the old member's own host, because its removal cannot be undone.
   - id: destination
-    if: vars.from != inputs.to
     steps:
       - id: check
         name: '${{ inputs.to }}: check that a member can run there'
@@ -120,13 +120,28 @@ steps:
           member: '${{ vars.healthy.size() > 0 ? vars.healthy[0].name : inputs.member }}'
           host: '${{ inputs.to }}'
           joining: true
+          matching: true
+          replacing: '${{ vars.from == inputs.to }}'
           without: '${{ steps.before.members.filter(m, !m.healthy).map(m, m.host) }}'
         onFailure: fail
       - name: '${{ inputs.to }} can take a member'
         onFailure: fail
         assert:
-          - that: steps.check.problems.size() == 0
+          - that: '!has(steps.check.problems) || steps.check.problems.size() == 0'
             else: "No member can run on ${{ inputs.to }}: ${{ steps.check.problems.join(' ') }}"
+      - name: "${{ inputs.to }}: give it the members' version of etcd"
+        if: has(steps.check.otherVersion) && steps.check.otherVersion
+        uses: etcd.binary.match
+        with:
+          {
+            cluster: '${{ inputs.cluster }}',
+            host: '${{ inputs.to }}',
+            from: '${{ vars.healthy.size() > 0 ? vars.healthy[0].host : vars.from }}',
+          }
+        undo:
+          - uses: etcd.binary.restore
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.to }}' }
+            skippable: true
 
   - id: backup
     uses: etcd.backup
@@ -154,6 +169,7 @@ steps:
       cluster: '${{ inputs.cluster }}'
       name: '${{ vars.name }}'
       to: '${{ inputs.to }}'
+      peerUrls: '${{ steps.before.byName[inputs.member].peerUrls.filter(url, vars.from == inputs.to) }}'
       backup: false
       stable: '${{ inputs.stable }}'
       maxLag: '${{ inputs.maxLag }}'

@@ -97,8 +97,7 @@ steps:
             else: '${{ turn.member }} may still run, but SSH cannot reach its host: ${{ steps.old.why }} Make ${{ turn.from }} reachable, so that its etcd can be fenced.'
           - that: steps.old.sshReachable || turn.from in inputs.acknowledgeUnreachable
             else: 'The etcd on ${{ turn.from }} cannot be fenced: ${{ steps.old.why }} Make sure that the host is off and stays off, then start again with it in acknowledgeUnreachable.'
-      - if: turn.from != turn.host
-        steps:
+      - steps:
           - id: check
             name: '${{ turn.host }}: check that a member can run there'
             uses: etcd.destination.check
@@ -107,12 +106,14 @@ steps:
               member: '${{ steps.before.members.filter(m, m.healthy)[0].name }}'
               host: '${{ turn.host }}'
               joining: true
+              matching: true
+              replacing: '${{ turn.from == turn.host }}'
               without: '${{ steps.before.members.filter(m, !m.healthy).map(m, m.host) }}'
             onFailure: fail
           - name: '${{ turn.host }} can take a member'
             onFailure: fail
             assert:
-              - that: steps.check.problems.size() == 0
+              - that: '!has(steps.check.problems) || steps.check.problems.size() == 0'
                 else: "No member can run on ${{ turn.host }}: ${{ steps.check.problems.join(' ') }}"
 
   - id: consent
@@ -148,6 +149,7 @@ steps:
           cluster: '${{ inputs.cluster }}'
           name: '${{ turn.name }}'
           to: '${{ turn.host }}'
+          peerUrls: '${{ steps.before.byName[turn.member].peerUrls.filter(url, turn.from == turn.host) }}'
           stable: '${{ inputs.stable }}'
           maxLag: '${{ inputs.maxLag }}'
           patience: '${{ inputs.patience }}'

@@ -7,7 +7,7 @@ description: |
   a memory leak. A throw-away etcd on each host first tries the present configuration, so that a mistake shows
   before any member is stopped. Then the run restarts each member on its host with its own data. It goes on to
   the next member once this one has caught up and has stayed healthy. The leader hands over its leadership
-  before it is stopped.
+  before it is stopped. A cluster of one member is down during the restart, so the run asks first.
 
 inputs:
   cluster:
@@ -43,7 +43,7 @@ steps:
         else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
       - that: steps.before.healthy && (steps.before.agree || steps.before.skew > 0 && !steps.before.comparable)
         else: 'Members of ${{ inputs.cluster }} are unhealthy or hold different data.'
-      - that: steps.before.margin >= 1
+      - that: steps.before.margin >= 1 || steps.before.members.size() == 1
         else: '${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters, margin ${{ steps.before.margin }}). Add members first (etcd-expand).'
 
   # The run ends here if a kubelet runs etcd and the inventory names another service manager.
@@ -69,6 +69,14 @@ steps:
         with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
         onFailure: fail
 
+  - id: consent
+    name: '${{ inputs.cluster }} does not answer while its only member is down'
+    if: steps.before.voters == 1
+    approve:
+      message: |
+        ${{ inputs.cluster }} has only one member. It does not answer from the stop of that member until its start,
+        usually for some seconds. Restart it now?
+
   - id: members
     forEach: steps.before.members.sortedBy(m, m.name).sortedBy(m, m.isLeader)
     as: member
@@ -84,7 +92,7 @@ steps:
         else: 'A member is unhealthy, so none was stopped'
 
       - id: leadership
-        if: steps.now.leader == member.name
+        if: steps.now.leader == member.name && steps.before.voters > 1
         steps:
           - uses: etcd.leader.move
             with: { cluster: '${{ inputs.cluster }}', from: '${{ member.name }}' }
@@ -92,7 +100,12 @@ steps:
       - id: restart
         name: '${{ member.name }}: restart etcd on ${{ member.host }}'
         uses: service.restart
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        with:
+          {
+            cluster: '${{ inputs.cluster }}',
+            host: '${{ member.host }}',
+            alone: '${{ steps.before.voters == 1 }}',
+          }
         undo:
           - name: '${{ member.name }}: see that etcd runs on ${{ member.host }}'
             uses: service.start

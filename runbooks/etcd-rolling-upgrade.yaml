@@ -8,7 +8,8 @@ description: |
   version accepts the present settings. The old programs stay on the hosts, so the run can be rolled back
   while one member still runs the old minor version. Once the last member runs the new one, the version of the
   cluster rises, and the only way back is etcd-downgrade. The run therefore asks for approval before that
-  step. After a change of the minor version, it takes another backup.
+  step. After a change of the minor version, it takes another backup. A cluster of one member is down while
+  that member changes, so the run asks first.
 
 inputs:
   cluster:
@@ -48,7 +49,7 @@ steps:
         else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
       - that: steps.before.healthy && (steps.before.agree || steps.before.skew > 0 && !steps.before.comparable)
         else: 'Members of ${{ inputs.cluster }} are unhealthy or hold different data.'
-      - that: steps.before.margin >= 1
+      - that: steps.before.margin >= 1 || steps.before.members.size() == 1
         else: '${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters, margin ${{ steps.before.margin }}). Add members first (etcd-expand).'
 
   # The run ends here if a kubelet runs etcd and the inventory names another service manager.
@@ -73,6 +74,14 @@ steps:
     assert:
       - that: steps.plan.problems.size() == 0
         else: "${{ inputs.cluster }} cannot be upgraded from ${{ steps.before.version }} to ${{ inputs.version }}: ${{ steps.plan.problems.join(' ') }}"
+
+  - id: consent
+    name: '${{ inputs.cluster }} does not answer while its only member is down'
+    if: steps.before.voters == 1
+    approve:
+      message: |
+        ${{ inputs.cluster }} has only one member. It does not answer from the stop of that member until its start,
+        usually for some seconds. Change it to ${{ inputs.version }} now?${{ steps.plan.kind == 'minor' ? ' After that, only etcd-downgrade leads back.' : '' }}
 
   # Every host gets the new program first, so that a problem shows while all members still run the old
   # version.
@@ -113,7 +122,7 @@ steps:
     steps:
       # The version of the cluster rises with the last member, so a person can check the others first.
       - id: last
-        if: inputs.ask && steps.ready.kind == "minor" && member.name == steps.ready.order[steps.ready.order.size() - 1].name
+        if: inputs.ask && steps.before.voters > 1 && steps.ready.kind == "minor" && member.name == steps.ready.order[steps.ready.order.size() - 1].name
         approve:
           message: |
             ${{ member.name }} is the last member of ${{ inputs.cluster }} that runs ${{ member.version }}. Upgrade it to ${{ inputs.version }}, too?
@@ -130,7 +139,7 @@ steps:
         timeout: 30s
 
       - id: leadership
-        if: steps.now.leader == member.name
+        if: steps.now.leader == member.name && steps.before.voters > 1
         steps:
           - uses: etcd.leader.move
             with: { cluster: '${{ inputs.cluster }}', from: '${{ member.name }}' }
@@ -138,7 +147,12 @@ steps:
       - id: stop
         name: '${{ member.name }}: stop etcd on ${{ member.host }}'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        with:
+          {
+            cluster: '${{ inputs.cluster }}',
+            host: '${{ member.host }}',
+            alone: '${{ steps.before.voters == 1 }}',
+          }
         undo:
           - name: '${{ member.name }}: start etcd ${{ member.version }} on ${{ member.host }} again'
             uses: service.start
@@ -162,7 +176,8 @@ steps:
             with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
 
       # The old program does not start once the version of the cluster has risen. The version cannot rise
-      # while this member is stopped, so the check after the stop decides.
+      # while this member is stopped, so the check after the stop decides. Nobody reports it while the only member
+      # is down, and the old program then finds it in the data.
       - id: start
         name: '${{ member.name }}: start etcd ${{ inputs.version }} on ${{ member.host }}'
         uses: service.start
@@ -173,18 +188,23 @@ steps:
             uses: etcd.inspect
             with: { cluster: '${{ inputs.cluster }}', hash: false }
           - assert:
-              - that: steps.unmoved.clusterVersion != ""
+              - that: steps.unmoved.clusterVersion != "" || steps.before.voters == 1
                 else: 'No member reports the version of ${{ inputs.cluster }}, so ${{ member.version }} might not start in it.'
-              - that: steps.unmoved.clusterVersion == steps.before.clusterVersion
+              - that: steps.unmoved.clusterVersion in ["", steps.before.clusterVersion]
                 else: '${{ inputs.cluster }} is already at version ${{ steps.unmoved.clusterVersion }}, where ${{ member.version }} does not start. Finish the upgrade, then use etcd-downgrade if you need to.'
           - uses: service.stop
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+            with:
+              {
+                cluster: '${{ inputs.cluster }}',
+                host: '${{ member.host }}',
+                alone: '${{ steps.before.voters == 1 }}',
+              }
           - id: stillUnmoved
             name: 'check that ${{ inputs.cluster }} is still at version ${{ steps.before.clusterVersion }}'
             uses: etcd.inspect
             with: { cluster: '${{ inputs.cluster }}', hash: false }
           - assert:
-              - that: steps.stillUnmoved.clusterVersion != "" && steps.stillUnmoved.clusterVersion == steps.before.clusterVersion
+              - that: steps.before.voters == 1 || steps.stillUnmoved.clusterVersion != "" && steps.stillUnmoved.clusterVersion == steps.before.clusterVersion
                 else: '${{ inputs.cluster }} went to version ${{ steps.stillUnmoved.clusterVersion }} just before ${{ member.name }} stopped, and ${{ member.version }} does not start there. Start etcd ${{ inputs.version }} on ${{ member.host }} by hand.'
 
       - id: joined

@@ -50,14 +50,13 @@ export async function startObstacles(
     configWritable.check(where, context),
   ])
   // The run lifts the fence and brings the data. The configuration may be the unit or the start script itself.
-  const ofTheRun = [
+  const skipped = new Set([
+    ...ignored,
     'fence',
     'permission',
     ...(format === 'unit' || format === 'script' ? ['service', 'program'] : []),
-  ]
-  const counted = findings.filter(
-    ({ kind, severity }) => severity !== 'changes' && !ofTheRun.includes(kind) && !ignored.includes(kind),
-  )
+  ])
+  const counted = findings.filter(({ kind, severity }) => severity !== 'changes' && !skipped.has(kind))
   return [
     ...(writable.is === 'yes' ? [] : [writable.why]),
     ...counted.map(findingText),
