@@ -1,10 +1,44 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../action/action.ts'
 import type { EtcdEndpoint } from '../etcd/client/cluster.ts'
 import { EtcdError, ifAnswered } from '../etcd/client/errors.ts'
 import { inspectAsItIs } from '../etcd/look/as-it-is.ts'
-import { ActionError, InputError, RefusedError } from '../common/failure.ts'
+import { servingEndpoint } from '../etcd/client/membership.ts'
+import { no, yes } from '../common/answer.ts'
+import { ActionError } from '../common/failure.ts'
+import { clusterNamed } from '../common/look-up.ts'
+
+function anyServing(context: ActionContext, name: string): Promise<EtcdEndpoint> {
+  const hosts = Object.values(clusterNamed(context.inventory, name).members)
+  return servingEndpoint(context.cluster(name), hosts, { signal: context.signal })
+}
+
+const notCorrupt: Precondition<{ readonly cluster: string }> = {
+  name: 'no-corrupt-alarm',
+  requires: 'The alarm CORRUPT is not raised.',
+  inputs: ['cluster'],
+  establishedBy: ['etcd.alarm.disarm'],
+  check: async ({ cluster }, context) => {
+    const alarms = await (await anyServing(context, cluster)).alarms({ signal: context.signal })
+    if (!alarms.some(({ kind }) => kind === 'CORRUPT')) return yes
+    return no(
+      `${cluster} cannot be compacted while the alarm CORRUPT is raised: old revisions may be needed to find out which members are sound. etcd-inspect names the member to replace.`,
+    )
+  },
+}
+
+const revisionReached: Precondition<{ readonly cluster: string; readonly revision?: number | undefined }> = {
+  name: 'revision-reached',
+  requires: 'The cluster has reached the revision.',
+  inputs: ['cluster', 'revision'],
+  check: async ({ cluster, revision }, context) => {
+    if (revision === undefined) return yes
+    const newest = await (await anyServing(context, cluster)).readThroughQuorum({ signal: context.signal })
+    if (revision <= newest.revision) return yes
+    return no(`${cluster} has no revision ${revision} yet: its newest is ${newest.revision}.`)
+  },
+}
 
 export const compact = defineAction({
   name: 'etcd.compact',
@@ -12,15 +46,20 @@ export const compact = defineAction({
   doc: 'Compacts the key history up to a revision, or keeps a number of revisions. The present keys stay. Waits until every member that answers has removed the old revisions from its database, so that a defragmentation can free all their space. Watches and reads of older revisions fail afterwards. Cannot be reverted. Refuses while the alarm CORRUPT is raised.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    revision: z.int().min(1).optional().describe('The oldest revision that can still be read afterwards'),
-    keep: z
-      .int()
-      .min(0)
-      .optional()
-      .describe('Alternative to `revision`: the number of revisions to keep before the newest one'),
-  }),
+  input: z
+    .strictObject({
+      cluster: z.string().describe('The cluster'),
+      revision: z.int().min(1).optional().describe('The oldest revision that can still be read afterwards'),
+      keep: z
+        .int()
+        .min(0)
+        .optional()
+        .describe('Alternative to `revision`: the number of revisions to keep before the newest one'),
+    })
+    .refine(
+      ({ revision, keep }) => (revision === undefined) !== (keep === undefined),
+      'it needs either "revision" or "keep"',
+    ),
   output: z.strictObject({
     revision: z
       .int()
@@ -31,15 +70,9 @@ export const compact = defineAction({
   }),
   example: { cluster: 'demo', keep: 1000 },
   timeoutMs: 60 * 60_000,
+  preconditions: [notCorrupt, revisionReached],
   run: async ({ cluster: name, revision, keep }, context) => {
-    if ((revision === undefined) === (keep === undefined))
-      throw new InputError('etcd.compact needs either "revision" or "keep".')
     const seen = await inspectAsItIs(context, name, ['NOSPACE'])
-    const corrupt = seen.alarms.filter((alarm) => alarm.startsWith('CORRUPT'))
-    if (corrupt.length > 0)
-      throw new RefusedError(
-        `${name} was not compacted: ${corrupt.join(', ')}. Old revisions may be needed to find out which members are sound. Replace that member first (etcd-replace-member).`,
-      )
     const members = seen.members.filter(
       (member) => member.reachable && !member.isLearner && member.host !== '',
     )
@@ -49,8 +82,6 @@ export const compact = defineAction({
     const endpointOf = ({ host }: { readonly host: string }) => context.cluster(name).endpoint(host)
     const { revision: newest } = await endpointOf(leader).readThroughQuorum({ signal: context.signal })
     const target = revision ?? newest - (keep ?? 0)
-    if (target > newest)
-      throw new InputError(`${name} has no revision ${target} yet: its newest is ${newest}.`)
     if (target < 1) return { revision: 0, newest, compacted: false, pending: [] }
     const first = await compactMember(context, endpointOf(leader), target)
     if (first === 'silent')

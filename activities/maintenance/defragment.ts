@@ -1,15 +1,50 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { bytesText, durationText } from '../../dsl/text/duration.ts'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../action/action.ts'
 import type { MemberStatus } from '../etcd/client/answers.ts'
 import type { EtcdEndpoint } from '../etcd/client/cluster.ts'
-import { EtcdError } from '../etcd/client/errors.ts'
+import { EtcdError, ifAnswered } from '../etcd/client/errors.ts'
 import { minorOf } from '../etcd/client/versions.ts'
-import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
+import { no, unknown, yes } from '../common/answer.ts'
+import { ActionError, UnknownOutcomeError } from '../common/failure.ts'
 import { clusterNamed, hostOfMember, layoutOn } from '../common/look-up.ts'
 import { diskOf } from '../host/look/disk.ts'
 import { longestMs, reclaimableBytes } from './fragmentation.ts'
+
+/**
+ * A defragmentation that is under way has its copy in `db.tmp.*`, which counts as room.
+ * Source: etcd 3.5 to 3.7, `defrag` in backend/backend.go.
+ */
+const roomForCopy: Precondition<{ readonly cluster: string; readonly member: string }> = {
+  name: 'room-to-defragment',
+  requires: "The member's disk has room for a second copy of its database.",
+  inputs: ['cluster', 'member'],
+  check: async ({ cluster: name, member }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const host = hostOfMember(cluster, member)
+    const { dataDir } = layoutOn(cluster, host)
+    const argv = ['sh', '-c', 'cd "$1" && wc -c db db.tmp.*', 'sizes', `${dataDir}/member/snap`]
+    const [{ freeBytes }, { stdout }] = await Promise.all([
+      diskOf(context.host(host), `${dataDir}/member/snap`),
+      context.host(host).exec({ reads: true, argv, privileged: true }),
+    ])
+    const [sizeBytes, copyBytes = 0] = [/(\d+) db$/m, /(\d+) db\.tmp/].map((line) => {
+      const digits = line.exec(stdout)?.[1]
+      return digits === undefined ? undefined : Number(digits)
+    })
+    if (sizeBytes === undefined)
+      return unknown(
+        `The size of the database in ${dataDir} on ${host} could not be read. Correct dataDir in the inventory.`,
+      )
+    if (freeBytes + copyBytes > sizeBytes) return yes
+    const status = await ifAnswered(context.cluster(name).endpoint(host).status({ signal: context.signal }))
+    if (status && isCompact(status)) return yes
+    return no(
+      `${host} has ${bytesText(freeBytes)} free, and a defragmentation needs room for a second copy of the database (${bytesText(sizeBytes)}). Make room on the disk of ${dataDir}.`,
+    )
+  },
+}
 
 export const defragment = defineAction({
   name: 'etcd.defragment',
@@ -36,13 +71,13 @@ export const defragment = defineAction({
   example: { cluster: 'demo', member: 'etcd-2' },
   timeoutMs: 2 * 60 * 60_000,
   disrupts: ({ cluster, member, outage }) => ({ cluster, pauses: { member, outage } }),
+  preconditions: [roomForCopy],
   run: async ({ cluster: name, member }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const host = hostOfMember(cluster, member)
     const endpoint = context.cluster(name).endpoint(host)
     const before = await servingStatus(context, endpoint, { member, atMostMs: longestMs(0) })
     if (isCompact(before)) return resultOf(member, before, before, 0, false)
-    await refuseWithoutRoom(context, host, layoutOn(cluster, host).dataDir, before)
     const atMostMs = longestMs(before.dbSizeBytes)
     const startedMs = Date.now()
     const lostAnswer = await sendOnce(context, endpoint, atMostMs)
@@ -65,19 +100,6 @@ function resultOf(member: string, before: MemberStatus, after: MemberStatus, too
 function isCompact({ version, dbSizeBytes: sizeBytes, dbInUseBytes: inUseBytes }: MemberStatus): boolean {
   const free = reclaimableBytes({ sizeBytes, inUseBytes })
   return minorOf(version) >= 5 && (free < 2 ** 18 || free < sizeBytes / 100)
-}
-
-async function refuseWithoutRoom(
-  context: ActionContext,
-  host: string,
-  dataDir: string,
-  { dbSizeBytes }: MemberStatus,
-): Promise<void> {
-  const { freeBytes } = await diskOf(context.host(host), `${dataDir}/member/snap`)
-  if (freeBytes > dbSizeBytes) return
-  throw new RefusedError(
-    `${host} has ${bytesText(freeBytes)} free, and a defragmentation needs room for a second copy of the database (${bytesText(dbSizeBytes)}). Make room on the disk of ${dataDir}.`,
-  )
 }
 
 /** Sends the call once. Returns an error after which the outcome is unknown, and throws all others. */

@@ -1,13 +1,33 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../action/action.ts'
 import type { Alarm } from '../etcd/client/answers.ts'
 import { inspectCluster } from '../etcd/look/inspect.ts'
 import { servingEndpoint } from '../etcd/client/membership.ts'
+import { unlessProblems } from '../common/answer.ts'
 import { ActionError, RefusedError } from '../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../common/look-up.ts'
 import { until } from '../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
 import { quotaBytesOf } from './quota.ts'
+
+interface Asked {
+  readonly cluster: string
+  readonly member?: string | undefined
+  readonly gone: boolean
+  readonly atMost: number
+}
+
+const causeGone: Precondition<Asked> = {
+  name: 'alarm-cause-gone',
+  requires: 'No database is near its quota, and a member with the alarm CORRUPT is gone.',
+  inputs: ['cluster', 'member', 'gone', 'atMost'],
+  establishedBy: [
+    ...['etcd.compact', 'etcd.defragment', 'etcd.member.remove', 'etcd.member.withdraw'],
+    ...['service.start', 'service.startTogether', 'service.restart'],
+  ],
+  onAnyHost: true,
+  check: async (asked, context) => unlessProblems((await judgeAlarms(asked, context)).refused),
+}
 
 export const alarmDisarm = defineAction({
   name: 'etcd.alarm.disarm',
@@ -33,32 +53,13 @@ export const alarmDisarm = defineAction({
     disarmed: z.array(z.string()).describe('The disarmed alarms, such as "NOSPACE on etcd-1"'),
   }),
   example: { cluster: 'demo' },
-  run: async ({ cluster: name, member, gone, atMost }, context) => {
+  preconditions: [causeGone],
+  run: async (asked, context) => {
+    const { cluster: name } = asked
     const cluster = clusterNamed(context.inventory, name)
-    const only = member === undefined ? undefined : hostOfMember(cluster, member)
     const options = { signal: context.signal }
-    const endpoint = await servingEndpoint(context.cluster(name), Object.values(cluster.members), options)
-    const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
-    const hash = raised.some(({ kind }) => kind === 'CORRUPT')
-    const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
-    const members = await Promise.all(
-      seen.members
-        .filter(({ id }) => id !== '')
-        .map(async (view) => ({
-          id: view.id,
-          name: view.name,
-          host: view.host,
-          sizeBytes: view.dbSizeBytes,
-          quotaBytes: await quotaBytesOf(cluster, view, options),
-        })),
-    )
-    const id = members.find(({ host }) => host === only)?.id
-    const own = only === undefined ? raised : raised.filter(({ memberId }) => memberId === id)
-    const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)
-    const alarms = gone ? own.filter((alarm) => alarm.kind === 'CORRUPT' && !isMember(alarm)) : own
-    const agree = seen.comparable && seen.agree
-    const { disarm, refused } = judgeDisarm({ alarms, members, agree, atMost })
-    if (refused.length > 0) throw new RefusedError(refused.join(' '))
+    const { endpoint, members, disarm, refused } = await judgeAlarms(asked, context)
+    if (refused.length > 0) throw new RefusedError(refused.join(' '), { precondition: 'alarm-cause-gone' })
     for (const alarm of disarm) await endpoint.disarm(alarm, options)
     await untilDisarmed(context, { name, hosts: Object.values(cluster.members), alarms: disarm })
     return {
@@ -71,6 +72,34 @@ export const alarmDisarm = defineAction({
     }
   },
 })
+
+async function judgeAlarms({ cluster: name, member, gone, atMost }: Asked, context: ActionContext) {
+  const cluster = clusterNamed(context.inventory, name)
+  const only = member === undefined ? undefined : hostOfMember(cluster, member)
+  const options = { signal: context.signal }
+  const endpoint = await servingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+  const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
+  if (raised.length === 0) return { endpoint, members: [], disarm: [], refused: [] }
+  const hash = raised.some(({ kind }) => kind === 'CORRUPT')
+  const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
+  const members = await Promise.all(
+    seen.members
+      .filter(({ id }) => id !== '')
+      .map(async (view) => ({
+        id: view.id,
+        name: view.name,
+        host: view.host,
+        sizeBytes: view.dbSizeBytes,
+        quotaBytes: await quotaBytesOf(context, cluster, view),
+      })),
+  )
+  const id = members.find(({ host }) => host === only)?.id
+  const own = only === undefined ? raised : raised.filter(({ memberId }) => memberId === id)
+  const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)
+  const alarms = gone ? own.filter((alarm) => alarm.kind === 'CORRUPT' && !isMember(alarm)) : own
+  const agree = seen.comparable && seen.agree
+  return { endpoint, members, ...judgeDisarm({ alarms, members, agree, atMost }) }
+}
 
 interface Disarmed {
   readonly name: string

@@ -60,7 +60,7 @@ export const maintenancePlan = defineAction({
     const members = await Promise.all(
       answering.map(async (view) => {
         const { name: member, host, isLeader, dbSizeBytes, dbSizeInUseBytes: inUseBytes } = view
-        const quotaBytes = await quotaBytesOf(cluster, view, options)
+        const quotaBytes = await quotaBytesOf(context, cluster, view)
         const database = { sizeBytes: dbSizeBytes, inUseBytes, quotaBytes, noSpace: noSpace.length > 0 }
         return {
           name: member,

@@ -1,6 +1,5 @@
 import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
-import { textAt } from '../etcd/client/cluster-version.ts'
-import type { CallOptions } from '../etcd/client/channel.ts'
+import type { ActionContext } from '../action/action.ts'
 import type { MemberView } from '../etcd/look/inspection.ts'
 import { layoutOn } from '../common/look-up.ts'
 
@@ -10,13 +9,16 @@ import { layoutOn } from '../common/look-up.ts'
  * Source: etcd, `etcd_server_quota_backend_bytes`, 3.4 to 3.7.
  */
 export async function quotaBytesOf(
+  context: ActionContext,
   cluster: Cluster,
   { host, reachable, quotaBytes }: Pick<MemberView, 'host' | 'reachable' | 'quotaBytes'>,
-  options: CallOptions = {},
 ): Promise<number> {
   if (quotaBytes > 0 || !reachable || host === '') return quotaBytes
   const url = `${clientUrl(layoutOn(cluster, host))}/metrics`
-  const metrics = await textAt(url, cluster.tls, options).catch(() => '')
+  const metrics = await context
+    .cluster(cluster.name)
+    .get(host, url, { signal: context.signal })
+    .catch(() => '')
   const [, value] = /^etcd_server_quota_backend_bytes (\S+)$/m.exec(metrics) ?? []
   const bytes = Number(value ?? 0)
   return Number.isFinite(bytes) ? Math.round(bytes) : 0
