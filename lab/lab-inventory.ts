@@ -87,6 +87,7 @@ function hostEntry({ address, sshPort, clientPort, peerPort, layout }: LabHostFa
         status: script('etcd-status'),
         enable: script('etcd-enable'),
         disable: script('etcd-disable'),
+        log: layout.etcdLog,
       },
     },
   }

@@ -5,9 +5,10 @@ title: Look at a cluster and its hosts, and recommend what to do
 description: |
   The run asks every member separately and checks every host over SSH. It reports the leader, members that
   lag, differences in the data, the size of the databases, disks, clocks, certificates, versions, and the
-  connections between hosts. It recommends runbooks for the problems that it finds. It also works when members
-  or hosts are down or the quorum is lost, and lists what it could not find out. It changes nothing and needs
-  no lock, so you can start it at any time, even beside another run.
+  connections between hosts. It reads from etcd's log why a member ended, and finds what will break the next
+  start and what interrupted runs left. The output `next` is the one command to run next: run it, then inspect
+  again. It also works when members or hosts are down or the quorum is lost, and lists what it could not find
+  out. It changes nothing and needs no lock, so you can start it at any time, even beside another run.
 
 inputs:
   cluster:
@@ -34,3 +35,4 @@ outputs:
   unknown: '${{ steps.survey.unknown }}'
   advice: '${{ steps.survey.advice }}'
   runbooks: '${{ steps.survey.runbooks }}'
+  next: '${{ steps.survey.next }}'

@@ -8,7 +8,7 @@ export function adviceOnHosts(seen: Surveyed): readonly Advice[] {
     ...unreachable(seen),
     ...network(seen),
     ...certificates(seen),
-    ...disks(seen),
+    ...disks(seen).filter(({ upkeep }) => upkeep),
     ...clocks(seen.hosts),
   ]
 }
@@ -24,6 +24,7 @@ function leftOut({ cluster, hosts }: Surveyed): readonly Advice[] {
           text: `${host} is back, after ${cluster} continued without it${service === 'running' ? ', and etcd runs there with the old data' : ''}. Fence it with etcd-fence-returned.`,
         }
       : {
+          upkeep: true,
           text: `${host} still does not answer, and ${cluster} continued without it. When the host is back, etcd must be fenced there: run etcd-fence-returned, which can be scheduled. If the host is gone for good, remove it from leftOut in the inventory.`,
         },
   )
@@ -34,6 +35,8 @@ function unreachable({ hosts, etcd }: Surveyed): readonly Advice[] {
     .filter((host) => !host.reachable && !host.leftOut)
     .filter(({ member }) => member === '' || etcd.byName[member]?.reachable === true)
     .map(({ host, member, why }) => ({
+      host,
+      upkeep: true,
       text: `${host}${member === '' ? ', a spare,' : ` serves (${member}), but`} does not answer over SSH, so no runbook can act on it: ${why}`,
     }))
 }
@@ -55,7 +58,8 @@ function network({ hosts, ways }: Surveyed): readonly Advice[] {
         : own === 'open'
           ? `which is open on ${to} itself: check its firewall and its network`
           : 'although its service manager reports that etcd runs: etcd may hang, or listen on another address'
-    return [{ text: `${who}, ${advice}.` }]
+    const ofMembers = closed.some((from) => hosts.some((each) => each.host === from && each.member !== ''))
+    return [{ host: to, text: `${who}, ${advice}.`, ...(!ofMembers && { upkeep: true }) }]
   })
 }
 
@@ -74,12 +78,15 @@ function certificates({ cluster, hosts, certificates: own }: Surveyed): readonly
           {
             runbook: 'etcd-renew-certificates',
             inputs: { certificates: 'DIRECTORY' },
+            afterRepair: true as const,
+            ...(expiring.every(({ days }) => days >= 0) && { upkeep: true as const }),
             text: `Certificates expire: ${expiring.map(({ path, host, days, endsAt }) => `${path} on ${host} ${when(days, endsAt)}`).join('; ')}. Replace them with etcd-renew-certificates. ${directoryHint}`,
           },
         ]),
     ...own
       .filter(({ days }) => days < soonDays)
       .map(({ path, days, endsAt }) => ({
+        ...(days >= 0 && { upkeep: true as const }),
         text: `${path}, which the worker uses for ${cluster}, ${days < 0 ? '' : 'expires '}${when(days, endsAt)}: renew it on the worker's machine.`,
       })),
   ]
@@ -100,18 +107,39 @@ const lowBytes = 2 ** 30
 /** The size of a log segment, which etcd allocates at once. Source: etcd, `SegmentSizeBytes` in wal.go. */
 const segmentBytes = 64_000_000
 
+/** Returns advice on disks that are so full that etcd cannot run. Nothing else helps before there is room. */
+export const adviceOnFullDisks = (seen: Surveyed): readonly Advice[] =>
+  disks(seen).filter(({ upkeep }) => !upkeep)
+
+/** Returns true if etcd cannot allocate another segment of its log. */
+export function isFull({ freeBytes, logFreeBytes }: HostSeen): boolean {
+  return [freeBytes, logFreeBytes].some((bytes) => bytes >= 0 && bytes < segmentBytes)
+}
+
 /** Returns advice on disks that are nearly full, because etcd dies on a full disk. */
-function disks({ hosts, databases }: Surveyed): readonly Advice[] {
-  return hosts.flatMap(({ host, member, freeBytes, diskBytes, logFreeBytes, logDiskBytes }): Advice[] => {
+function disks({ hosts, databases, etcd }: Surveyed): readonly Advice[] {
+  return hosts.flatMap((seen): Advice[] => {
+    const { host, member, freeBytes, diskBytes, logFreeBytes, logDiskBytes, lastStart, copies } = seen
     if (member === '') return []
-    const database = databases.find((each) => each.member === member)?.sizeBytes ?? 0
+    const database = databases.find((each) => each.member === member)?.sizeBytes ?? seen.databaseBytes
+    const size = database < 0 ? '' : ` (its database has ${bytesText(database)})`
     const short = [
-      isShort(freeBytes, diskBytes, 2 * database) &&
-        `${bytesText(freeBytes)} of ${bytesText(diskBytes)} free where ${member} keeps its data (its database has ${bytesText(database)}): etcd dies on a full disk, and there is no room for a defragmentation or a backup.`,
+      isShort(freeBytes, diskBytes, Math.max(segmentBytes, 2 * database)) &&
+        `${bytesText(freeBytes)} of ${bytesText(diskBytes)} free where ${member} keeps its data${size}: etcd dies on a full disk, and there is no room for a defragmentation or a backup.`,
       isShort(logFreeBytes, logDiskBytes, 2 * segmentBytes) &&
         `${bytesText(logFreeBytes)} of ${bytesText(logDiskBytes)} free where ${member} keeps its write-ahead log: etcd dies on a full disk.`,
-    ]
-    return short.filter(Boolean).map((text) => ({ text: `${host} has ${text} Make room.` }))
+    ].filter((text) => text !== false)
+    const died = lastStart.cause === 'noSpace' && !etcd.byName[member]?.reachable ? ` ${lastStart.text}` : ''
+    const kept =
+      copies.length === 0
+        ? ''
+        : ` Runs have left these copies there: ${copies.map(({ path }) => path).join(', ')}.`
+    const first = isFull(seen) ? ' first, and delete nothing in the data directory' : ''
+    return short.map((text) => ({
+      host,
+      text: `${host} has ${text}${died} Make room${first}.${kept}`,
+      ...(!isFull(seen) && { upkeep: true }),
+    }))
   })
 }
 
@@ -132,6 +160,7 @@ function clocks(hosts: readonly HostSeen[]): readonly Advice[] {
   if (apartMs < clockMs) return []
   return [
     {
+      upkeep: true,
       text: `The clocks of ${first.host} and ${last.host} are ${((last.clockOffsetMs - first.clockOffsetMs) / 1000).toFixed(1)} s apart, and leases and certificates depend on them. Check the time service on both.`,
     },
   ]

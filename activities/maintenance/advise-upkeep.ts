@@ -1,8 +1,8 @@
 import { bytesText } from '../../dsl/text/duration.ts'
 import { faultsOf } from '../binary/known-versions.ts'
 import { reclaimableBytes } from './fragmentation.ts'
-import { newest, nextPatch } from '../etcd/client/versions.ts'
-import { sparesOf } from './advise-members.ts'
+import { minorOf, newest, nextPatch } from '../etcd/client/versions.ts'
+import { sparesOf } from './replacement.ts'
 import { quotaAdvice } from './quota-advice.ts'
 import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
 
@@ -19,11 +19,17 @@ export function adviceOnSpace({ cluster, etcd, databases, hosts }: Surveyed): re
     full.length > 0
       ? `${cluster} accepts no writes: its database is full (${full.join(', ')}). etcd-maintenance compacts it, defragments each member and disarms the alarm.`
       : `Much of the databases is not in use (${worthwhile.map((each) => `${each.member}: ${bytesText(reclaimableBytes(each))} of ${bytesText(each.sizeBytes)}`).join(', ')}): etcd-maintenance frees it.`
+  // The default keeps so many revisions that it may free nothing.
+  const maintenance: Advice =
+    full.length > 0
+      ? { runbook: 'etcd-maintenance', text, inputs: worthwhile.length > 0 ? {} : { keep: '0' } }
+      : { runbook: 'etcd-maintenance', text, inputs: {}, upkeep: true }
   return [
-    ...(full.length > 0 || worthwhile.length > 0 ? [{ runbook: 'etcd-maintenance', inputs: {}, text }] : []),
+    ...(full.length > 0 || worthwhile.length > 0 ? [maintenance] : []),
     ...quotaAdvice(rooms).map(({ text: advice, quotaBytes }) => ({
       ...(advice.includes('etcd-reconfigure') && { runbook: 'etcd-reconfigure' }),
       text: advice,
+      upkeep: true as const,
       ...(quotaBytes !== undefined && { inputs: { settings: `quota-backend-bytes=${quotaBytes}` } }),
     })),
   ]
@@ -32,7 +38,8 @@ export function adviceOnSpace({ cluster, etcd, databases, hosts }: Surveyed): re
 /** Advice on versions that differ, have known faults or are installed but do not run, and on the number of members. */
 export function adviceOnVersions({ cluster, etcd, hosts }: Surveyed): readonly Advice[] {
   const versions = [...new Set(etcd.members.map(({ version }) => version))].filter(Boolean)
-  return [mixed(), ...versions.map(faulty), ...hosts.map(installed), seats()].filter(
+  const later = [...versions.map(faulty), ...hosts.map(installed), seats()]
+  return [mixed(), ...later.map((advice) => advice && { ...advice, upkeep: true as const })].filter(
     (advice) => advice !== undefined,
   )
 
@@ -40,6 +47,7 @@ export function adviceOnVersions({ cluster, etcd, hosts }: Surveyed): readonly A
     if (etcd.downgradeTo !== '')
       return {
         runbook: 'etcd-downgrade',
+        ...(minorOf(etcd.version) === minorOf(etcd.downgradeTo) && { inputs: { version: etcd.version } }),
         text: `A downgrade to ${etcd.downgradeTo} is under way: finish or cancel it with etcd-downgrade.`,
       }
     if (etcd.version === etcd.newestVersion) return undefined
@@ -50,6 +58,7 @@ export function adviceOnVersions({ cluster, etcd, hosts }: Surveyed): readonly A
     return {
       runbook: 'etcd-rolling-upgrade',
       inputs: { version: etcd.newestVersion },
+      ...(minorOf(etcd.version) === minorOf(etcd.newestVersion) && { upkeep: true }),
       text: `Members run different versions (${spelled.join('; ')}): upgrade all to ${etcd.newestVersion} with etcd-rolling-upgrade.`,
     }
   }

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals'
+import { judgeLog } from '../etcd/managers/exit-cause.ts'
 import { adviceFor } from './survey-advice.ts'
 import { down, type Sample, sampleSurvey, silent } from './survey-sample.ts'
+import type { HostSeen, Move, NextStep } from './survey-view.ts'
 
 const MiB = 2 ** 20
 const GiB = 2 ** 30
@@ -9,6 +11,14 @@ const all = (to: string): string[] =>
 const ending = (days: number) => ({
   certificates: [{ path: '/pki/peer.crt', endsAt: '2026-12-01T10:00:00.000Z', days }],
 })
+const unseen = { ...down, serves: 'unknown' } as const
+const died = (error: string, service: HostSeen['service'] = 'stopped', times = 1): Partial<HostSeen> => ({
+  service,
+  lastStart: judgeLog(
+    `{"level":"info","msg":"Running: "}\n{"level":"fatal","error":"${error}"}\n`.repeat(times),
+  ),
+})
+const advise = (sample: Sample) => adviceFor(sampleSurvey(sample), (host, script) => `ssh ${host} ${script}`)
 const leaderless = {
   member: { 'etcd-1': { isLeader: false, healthy: false }, 'etcd-2': down, 'etcd-3': down },
 }
@@ -34,8 +44,10 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     [
       [
         'etcd-recover',
-        /does not run on h2, h3, which can be reached: start it there\. .* nothing is lost.*If it does not start, etcd-recover/,
+        /does not run on h2, h3, where its data is in place: etcd-recover starts it there, and nothing is lost/,
       ],
+      ['', /^etcd-2 is down: etcd is stopped on h2/],
+      ['', /^etcd-3 is down: etcd is stopped on h3/],
     ],
   ],
   [
@@ -81,16 +93,19 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     [
       [
         'etcd-replace-member',
-        /^etcd-2 is down, and h2 does not answer over SSH.* you are sure that it stays dead, .*\. Command: quorate run etcd-replace-member -c demo -i member=etcd-2 -i to=h4 -i acknowledgeUnreachable=h2$/,
+        /^etcd-2 does not answer, and h2 does not answer over SSH.* you are sure that it stays dead, .*\. Command: quorate run etcd-replace-member -c demo -i member=etcd-2 -i to=h4 -i acknowledgeUnreachable=h2$/,
       ],
       ['', /^Until then no other member may fail: 2 of 3/],
     ],
   ],
   [
-    'without a spare none is named',
+    'without a spare it is removed',
     { spares: 0, member: { 'etcd-2': down }, host: { h2: silent }, closed: all('h2') },
     [
-      ['etcd-replace-member', /you are sure that it stays dead, replace the member/],
+      [
+        'etcd-remove-member',
+        /stays dead, remove the member .* without a spare .* -i acknowledgeUnreachable=h2$/,
+      ],
       ['', /^Until then/],
     ],
   ],
@@ -103,7 +118,7 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
       host: { h2: silent },
       closed: [...all('h2'), 'h5>h2'],
     },
-    [['etcd-replace-member', /^etcd-2 is down/]],
+    [['etcd-remove-member', /^etcd-2 does not answer/]],
   ],
   [
     'the worker alone is cut off from a host: what runs there is not to be replaced',
@@ -119,10 +134,7 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     'etcd was stopped',
     { member: { 'etcd-2': down }, host: { h2: { service: 'stopped' } } },
     [
-      [
-        'etcd-replace-member',
-        /^etcd-2 is down: etcd is stopped on h2\. Start it there\. If it does not start/,
-      ],
+      ['etcd-start-members', /^etcd-2 is down: etcd is stopped on h2\. .* -c demo -i members=etcd-2$/],
       ['', /^Until then/],
     ],
   ],
@@ -130,22 +142,30 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     'etcd was stopped and fenced: not simply to be started',
     { member: { 'etcd-2': down }, host: { h2: { service: 'stopped', fenced: true } } },
     [
-      ['etcd-replace-member', /fenced by a run or a person\. Find out why before you start it/],
+      ['etcd-start-members', /A person has fenced it\. Find out why, then .* -i liftFence=true$/],
       ['', /^Until then/],
     ],
   ],
   [
     'etcd dies again and again',
-    { member: { 'etcd-2': down }, host: { h2: { service: 'restarting' } } },
+    { member: { 'etcd-2': down }, host: { h2: died('walpb: crc mismatch', 'restarting') } },
     [
-      ['etcd-replace-member', /etcd on h2 keeps crashing\. Read its log/],
+      [
+        'etcd-replace-member',
+        /etcd on h2 keeps crashing\. .* says "walpb: crc mismatch"\. Another start does not help/,
+      ],
       ['', /^Until then/],
     ],
   ],
   [
     'only the worker does not reach it: it is not to be replaced',
-    { member: { 'etcd-2': down } },
-    [['', /^etcd-2 does not answer the worker, but etcd runs on h2, and h1, h3, h4 reach its peer port/]],
+    { member: { 'etcd-2': unseen } },
+    [
+      [
+        '',
+        /^It is unknown whether etcd-2 serves, although etcd runs on h2 and h1, h3, h4 reach its peer port/,
+      ],
+    ],
   ],
   [
     'it runs, and nobody reaches it',
@@ -171,7 +191,7 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
       member: { 'etcd-2': { healthy: false, why: 'An alarm is raised: CORRUPT on etcd-2' } },
     },
     [
-      ['etcd-replace-member', /CORRUPT on etcd-2\. Its data cannot be trusted/],
+      ['etcd-remove-member', /CORRUPT on etcd-2\. Its data cannot be trusted: .* while the database is full/],
       ['etcd-maintenance', /accepts no writes/],
     ],
   ],
@@ -189,7 +209,7 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     [
       [
         'etcd-replace-member',
-        /^etcd-3 holds other data than most members\. Replace it .* Command: quorate run etcd-replace-member -c demo -i member=etcd-3 -i to=h4$/,
+        /^etcd-3 holds other data than most members\. So replace the member .* Command: quorate run etcd-replace-member -c demo -i member=etcd-3 -i to=h4$/,
       ],
     ],
   ],
@@ -223,13 +243,8 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
   // The membership.
   [
     'a member is where the inventory does not say',
-    { member: { 'etcd-1': { peerHost: 'h4' } } },
-    [
-      [
-        'etcd-migrate-node',
-        /inventory has etcd-1 on h1, and the membership on h4\. .*quorate inventory check/,
-      ],
-    ],
+    { member: { 'etcd-1': { peerHost: 'h2' } } },
+    [['', /inventory has etcd-1 on h1, and the membership on h2\. .*quorate inventory check/]],
   ],
   [
     'a member is nowhere that the inventory knows',
@@ -251,8 +266,11 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
     [['etcd-remove-member', /inventory has etcd-3 on h3, and the membership does not.* -i member=etcd-3$/]],
   ],
   [
-    'data of a removed member runs',
-    { member: { 'etcd-3': { id: '', healthy: false, why: 'etcd-3 runs on h3' } } },
+    'data of another cluster runs',
+    {
+      member: { 'etcd-3': { id: '', healthy: false, why: 'etcd-3 runs on h3' } },
+      host: { h3: { clusterId: 'c2' } },
+    },
     [['', /^On h3 runs a member that does not belong to demo/]],
   ],
   [
@@ -303,7 +321,7 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
       closed: [...all('h2'), 'h2>h2'],
     },
     [
-      ['etcd-replace-member', /etcd is stopped on h2/],
+      ['etcd-start-members', /etcd is stopped on h2/],
       ['', /^Until then/],
     ],
   ],
@@ -417,9 +435,164 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
   ['two voters', { members: 2 }, [['etcd-expand', /^demo has 2 voters/]]],
   ['four voters', { members: 4 }, [['etcd-expand', /etcd-shrink/]]],
 ])('%s', (_situation, sample, expected) => {
-  const advice = adviceFor(sampleSurvey(sample))
+  const advice = advise(sample).all
   expect(advice).toEqual(
     expected.map(([runbook, words]) => ({ runbook, text: expect.stringMatching(words) })),
   )
   for (const { runbook, text } of advice) expect(text).toContain(runbook)
+})
+
+const oneDown = (h2: Partial<HostSeen>, more: Sample = {}): Sample => ({
+  member: { 'etcd-2': down },
+  ...more,
+  host: { h2, ...more.host },
+})
+const twoDown = (both: Partial<HostSeen>, more: Sample = {}): Sample => ({
+  ...leaderless,
+  ...more,
+  host: { h2: both, h3: both, ...more.host },
+})
+const obstacle = (kind: string, script = '') => ({
+  obstacles: [{ kind, breaks: true, text: 'It is so.', script }],
+})
+const moving = (way: Move['way']): Sample => ({
+  ...oneDown({ service: 'stopped', fenced: true, fencedBy: 'run-1' }),
+  moves: [
+    { member: 'etcd-2', from: 'h2', to: 'h4', way, why: '', putBack: '', leaveOut: false, formerId: '' },
+  ],
+})
+const plane = { controlPlane: { planes: ['h1'], stopped: [] } }
+const start = 'etcd-start-members -c demo -i members=etcd-2'
+const replace = 'etcd-replace-member -c demo -i member=etcd-2 -i to='
+const stopped = { service: 'stopped' } as const
+const setAside = {
+  ...({ service: 'stopped', fenced: true, fencedAt: '20260101T100000Z' } as const),
+  ...({ data: 'none', memberId: '', clusterId: '' } as const),
+  copies: [{ path: '/d.quorate-k-20260101T100001Z', memberId: 'a1', clusterId: 'c1' }],
+}
+
+/** The state of a cluster, then the kind and the command of the next step. */
+test.each<[string, Sample, NextStep['kind'], string, RegExp?]>([
+  ['all is well', {}, 'none', ''],
+  ['upkeep is not urgent', { members: 2 }, 'none', 'etcd-expand -c demo -i hosts=h3'],
+  ['a check has failed', { unknown: ['The disk of h1: no df.'] }, 'none', '', /not everything.*no df/],
+  ['a problem without advice', { etcd: { healthy: false, problems: ['It is odd.'] } }, 'person', '', /odd/],
+
+  [
+    'a run has fenced it',
+    oneDown({ ...stopped, fenced: true, fencedBy: 'r' }),
+    'run',
+    `${start} -i liftFence=true`,
+  ],
+  ['a host may hide its data', oneDown(stopped, { host: { h4: silent } }), 'person', start, /h4 may have/],
+  ['its data is gone', oneDown({ ...stopped, data: 'none', memberId: '' }), 'run', `${replace}h4`],
+  ['its data is unknown, not gone', oneDown({ ...stopped, data: 'unknown', memberId: '' }), 'run', start],
+  ['it has the data of another', oneDown({ ...stopped, memberId: 'ff' }), 'run', `${replace}h4`],
+  [
+    'the spare is not empty',
+    oneDown(died('wal: x'), { host: { h4: { data: 'there' } } }),
+    'run',
+    `${replace}h2`,
+  ],
+  [
+    'the spare is old',
+    oneDown(died('wal: x'), { host: { h4: { version: '3.5.1' } } }),
+    'run',
+    `${replace}h2`,
+  ],
+  ['an unknown error, once', oneDown(died('odd')), 'run', start],
+  ['an unknown error, twice', oneDown(died('odd', 'stopped', 2)), 'person', start, /"odd"\. Correct that/],
+  ['a refused setting', oneDown(died('failed to verify flags')), 'person', start],
+  [
+    'files of root',
+    oneDown({ ...died('permission denied'), ...obstacle('permission', 'chown') }),
+    'shell',
+    'ssh h2 chown',
+  ],
+  ['they were given back', oneDown(died('permission denied', 'stopped', 2)), 'run', start],
+  ['its port is taken', oneDown({ ...died('address already in use'), ...obstacle('port') }), 'person', ''],
+  ['its port is free again', oneDown(died('address already in use')), 'run', start],
+  ['room was made', oneDown(died('no space left on device', 'stopped', 2)), 'run', start],
+  [
+    'the inventory looks elsewhere',
+    oneDown({ ...stopped, data: 'none', ...obstacle('other-data') }),
+    'person',
+    '',
+  ],
+  ['it hangs', oneDown({}), 'person', `${replace}h4`],
+  [
+    'force-new-cluster is left',
+    { host: { h1: obstacle('force-new-cluster', 'sed') } },
+    'shell',
+    'ssh h1 sed',
+  ],
+  ['a stray', { member: { 'etcd-2': { stray: true, healthy: false, serves: 'no' } } }, 'run', `${replace}h4`],
+
+  ['a move can be taken back', moving('back'), 'run', 'etcd-finish-move -c demo -i member=etcd-2'],
+  ['nobody knows where it ran', moving('unknown'), 'person', '', /Do not start etcd by hand/],
+  [
+    'a learner that does not run',
+    { members: 4, member: { 'etcd-4': { ...down, isLearner: true } }, host: { h4: stopped } },
+    'run',
+    'etcd-finish-join -c demo -i member=a4 -i drop=true',
+  ],
+  [
+    'a stopped control plane',
+    { controlPlane: { planes: ['h1'], stopped: ['h1'] } },
+    'run',
+    'kubernetes-restore -c demo',
+  ],
+
+  [
+    'all disks are full',
+    twoDown({ ...died('no space left on device', 'restarting'), freeBytes: 0, databaseBytes: 2.4 * GiB }),
+    'person',
+    '',
+    /^h2 has 0 B .*database has 2\.4 GiB.*"no space left on device"\. Make room first/,
+  ],
+  [
+    'an unknown size is not named',
+    twoDown({ ...stopped, freeBytes: 0 }),
+    'person',
+    '',
+    /keeps its data: etcd dies/,
+  ],
+  [
+    'a repair brings the quorum back',
+    twoDown({ ...stopped, ...obstacle('permission', 'chown') }),
+    'shell',
+    'ssh h2 chown',
+  ],
+  [
+    'room was made for all',
+    twoDown(died('no space left on device')),
+    'run',
+    'etcd-recover -c demo -i way=start',
+  ],
+  ['two hosts are lost', twoDown(silent), 'run', 'etcd-recover -c demo -i acknowledgeUnreachable=h2,h3'],
+  ['a control plane has lost its data', twoDown(died('wal: x'), plane), 'run', 'kubernetes-restore -c demo'],
+  [
+    'its members are only stopped',
+    twoDown(stopped, plane),
+    'run',
+    'etcd-recover -c demo',
+    /kubernetes-restore/,
+  ],
+  [
+    'a restore has set all aside',
+    twoDown(setAside, { host: { h1: setAside } }),
+    'run',
+    'etcd-put-back-data -c demo',
+  ],
+  [
+    'nobody can read the members',
+    { ...leaderless, quorum: { lost: 'unknown', why: 'They need a password.', recoverable: false } },
+    'person',
+    '',
+    /^It is unknown whether demo has a quorum\. They need a password\.$/,
+  ],
+])('next: %s', (_situation, sample, kind, command, text = /./) => {
+  const { next } = advise(sample)
+  expect([next.kind, next.command.replace('quorate run ', '')]).toEqual([kind, command])
+  expect(next.text).toMatch(text)
 })

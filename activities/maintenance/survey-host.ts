@@ -2,16 +2,18 @@ import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import { certificateExpiries } from '../etcd/config/certificates.ts'
 import { readSettings } from '../etcd/config/settings-on-host.ts'
-import { attempt } from '../common/failure.ts'
+import { ActionError, attempt } from '../common/failure.ts'
 import { clockOffset, hostFacts } from '../host/look/facts.ts'
 import { portsSeenFrom } from '../host/look/ports.ts'
 import { layoutOn, memberOn } from '../common/look-up.ts'
 import { unknownExit } from '../etcd/managers/exit-cause.ts'
 import { readLastStart } from '../etcd/managers/last-start.ts'
-import { fencedBy } from '../etcd/managers/fence-note.ts'
+import { readFenceNote } from '../etcd/managers/fence-note.ts'
 import { isFenced, serviceState } from '../etcd/managers/manager.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { diskOf } from '../host/look/disk.ts'
+import { dataDirectories } from '../host/files/data-directories.ts'
+import type { Identity } from '../host/files/wal-head.ts'
 import { logOf } from '../host/files/names.ts'
 import type { CertificateSeen, HostSeen, Way } from './survey-view.ts'
 
@@ -47,6 +49,8 @@ export async function surveyHost(
     check('The network', () => waysFrom(host, cluster)),
     check('The service', () => serviceOf(host, layout)),
     check('The log', async () => ({ lastStart: await readLastStart(host, layout.service) })),
+    check('The data', () => dataSeen(host, layout)),
+    check('The database', async () => ({ databaseBytes: await databaseBytes(host, layout) })),
     check('The version', async () => ({ version: (await hostFacts(host, layout)).etcd ?? '' })),
     check('The disk', () => diskSeen(host, layout)),
     check('The clock', () => clockSeen(host)),
@@ -68,6 +72,13 @@ function blankHost(cluster: Cluster, host: string): HostSeen {
     lastStart: unknownExit('Its log was not read.'),
     fenced: false,
     fencedBy: '',
+    fencedAt: '',
+    data: 'unknown',
+    memberId: '',
+    clusterId: '',
+    databaseBytes: -1,
+    copies: [],
+    obstacles: [],
     version: '',
     freeBytes: -1,
     diskBytes: -1,
@@ -79,10 +90,34 @@ function blankHost(cluster: Cluster, host: string): HostSeen {
   }
 }
 
+/** Scripts cannot tell whether etcd is fenced, so the note of the run that fenced it counts there. */
 async function serviceOf(host: RemoteHost, layout: EtcdLayout) {
-  const service = await serviceState(host, layout)
-  const fenced = (await isFenced(host, layout.service)) === true
-  return { service, fenced, fencedBy: fenced ? await fencedBy(host, layout) : '' }
+  const [service, isUp, note] = await Promise.all([
+    serviceState(host, layout),
+    isFenced(host, layout.service),
+    readFenceNote(host, layout),
+  ])
+  const fenced = isUp ?? (note !== undefined && service === 'stopped')
+  return { service, fenced, ...(fenced && note && { fencedBy: note.run, fencedAt: note.at }) }
+}
+
+async function dataSeen(host: RemoteHost, layout: EtcdLayout) {
+  const { inPlace, aside } = await dataDirectories(host, layout)
+  if (inPlace?.unreadable !== undefined) throw new ActionError(inPlace.unreadable)
+  const data: HostSeen['data'] = inPlace === undefined || inPlace.empty ? 'none' : 'there'
+  const copies = aside.map(({ path, identity }) => ({ path, ...idsOf(identity) }))
+  return { data, ...idsOf(inPlace?.identity), copies }
+}
+
+const idsOf = (identity: Identity | undefined) => ({
+  memberId: identity?.memberId ?? '',
+  clusterId: identity?.clusterId ?? '',
+})
+
+async function databaseBytes(host: RemoteHost, { dataDir }: EtcdLayout): Promise<number> {
+  const argv = ['wc', '-c', `${dataDir}/member/snap/db`]
+  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
+  return Number(/^\s*(\d+) /.exec(stdout)?.[1] ?? -1)
 }
 
 async function diskSeen(host: RemoteHost, layout: EtcdLayout) {

@@ -48,7 +48,7 @@ test('a member and its host are gone, another has its firewall closed, a third i
   }
   expect(report(sample)).toMatchInlineSnapshot(`
    "
-   demo: 2 of 5 members healthy, etcd-1 leads (term 2), fewer are healthy than the quorum of 3, etcd 3.6.16 to 3.7.3, revision 7, NOSPACE on etcd-1, DATA DIFFERS
+   demo: 2 of 5 members healthy, etcd-1 leads (term 2), fewer are known to be healthy than the quorum of 3, etcd 3.6.16 to 3.7.3, revision 7, NOSPACE on etcd-1, DATA DIFFERS
 
    member  host  state                version  lag   database  not in use  quota
    etcd-1  h1    leader               3.6.16   0     20 MiB    10 %        ?

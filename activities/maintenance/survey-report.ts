@@ -1,22 +1,24 @@
 import { bytesText } from '../../dsl/text/duration.ts'
-import { unknownLag } from '../etcd/look/inspection.ts'
+import { type MemberView, unknownLag } from '../etcd/look/inspection.ts'
 import { percent, reclaimableBytes } from './fragmentation.ts'
 import type { HostSeen, Surveyed } from './survey-view.ts'
 
 /** Summarizes the cluster in one line. */
-export function summaryOf({ cluster, etcd }: Surveyed): string {
+export function summaryOf({ cluster, etcd, quorum }: Surveyed): string {
   const healthy = etcd.members.filter(({ healthy: well }) => well).length
-  const leads = etcd.leader === '' ? 'nobody leads' : `${etcd.leader} leads (term ${etcd.raftTerm})`
-  const more =
-    etcd.leader === ''
-      ? 'the quorum is lost'
-      : etcd.margin < 0
-        ? `fewer are healthy than the quorum of ${etcd.quorum}`
-        : `${etcd.margin} more may fail`
+  const unseen = etcd.members.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
+  const nobody = quorum.lost === 'yes' ? 'nobody leads' : 'no leader is known'
+  const leads = etcd.leader === '' ? nobody : `${etcd.leader} leads (term ${etcd.raftTerm})`
+  const margin =
+    etcd.margin < 0
+      ? `fewer are known to be healthy than the quorum of ${etcd.quorum}`
+      : `${etcd.margin} more may fail`
+  const more = { yes: 'the quorum is lost', unknown: 'the quorum is unknown', no: margin }[quorum.lost]
   const version =
     etcd.version === etcd.newestVersion ? etcd.version : `${etcd.version} to ${etcd.newestVersion}`
   return [
     `${cluster}: ${healthy} of ${etcd.members.length} members healthy`,
+    ...(unseen > 0 ? [`${unseen} unknown`] : []),
     leads,
     more,
     ...(version === '' ? [] : [`etcd ${version}`]),
@@ -27,15 +29,14 @@ export function summaryOf({ cluster, etcd }: Surveyed): string {
 }
 
 /** Returns a table of the members, in lines. */
-export function memberLines({ etcd, databases }: Surveyed): string[] {
+export function memberLines({ etcd, databases, hosts }: Surveyed): string[] {
   return table(
     ['member', 'host', 'state', 'version', 'lag', 'database', 'not in use', 'quota'],
     etcd.members.map((member) => {
       const database = databases.find((each) => each.member === member.name)
-      const role = member.isLeader ? 'leader' : member.isLearner ? 'learner' : 'follower'
-      const state = member.healthy ? role : member.reachable ? `${role}, UNHEALTHY` : 'DOWN'
+      const onDisk = hosts.find(({ host }) => host === member.host)?.databaseBytes ?? -1
       return [
-        ...[member.name, member.host || member.peerHost || '?', state, member.version || '?'],
+        ...[member.name, member.host || member.peerHost || '?', stateText(member), member.version || '?'],
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database
           ? [
@@ -45,10 +46,17 @@ export function memberLines({ etcd, databases }: Surveyed): string[] {
                 ? `${percent(database.sizeBytes, database.quotaBytes)} of ${bytesText(database.quotaBytes)}`
                 : '?',
             ]
-          : ['?', '?', '?']),
+          : [onDisk < 0 ? '?' : bytesText(onDisk), '?', '?']),
       ]
     }),
   )
+}
+
+function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: MemberView): string {
+  if (stray) return 'STRAY'
+  if (!reachable) return serves === 'no' ? 'DOWN' : 'UNKNOWN'
+  const role = isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
+  return healthy ? role : `${role}, ${serves === 'unknown' ? 'UNKNOWN' : 'UNHEALTHY'}`
 }
 
 /** Returns a table of the hosts, in lines. */

@@ -7,7 +7,7 @@ import type { DatabaseSeen, HostSeen, Surveyed, Way } from './survey-view.ts'
  * Describes a survey for tests: the members etcd-1, etcd-2 … on h1, h2 …, then spares. The first member is the leader. All
  * are healthy except for the given changes.
  */
-export interface Sample {
+export interface Sample extends Partial<Pick<Surveyed, 'quorum' | 'moves' | 'controlPlane' | 'unknown'>> {
   readonly members?: number
   readonly spares?: number
   readonly member?: Readonly<Record<string, Partial<MemberView>>>
@@ -33,6 +33,7 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
   const voters = members.filter(({ id, isLearner }) => id !== '' && !isLearner).length
   const quorum = quorumOf(voters)
   const versions = answering.map(({ version }) => version).toSorted()
+  const isLed = members.some(({ isLeader }) => isLeader)
   return {
     cluster: 'demo',
     etcd: {
@@ -68,6 +69,10 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
     },
     hosts,
     ways,
+    quorum: sample.quorum ?? { lost: isLed ? 'no' : 'yes', why: '', recoverable: !isLed },
+    moves: sample.moves ?? [],
+    controlPlane: sample.controlPlane ?? { planes: [], stopped: [] },
+    unknown: sample.unknown ?? [],
     certificates: sample.certificates ?? [],
     databases: answering.map(({ name }) => ({
       member: name,
@@ -99,6 +104,9 @@ export const silent: Partial<HostSeen> = {
   reachable: false,
   why: 'no answer within 10 s.',
   service: 'unknown',
+  data: 'unknown',
+  memberId: '',
+  clusterId: '',
   version: '',
   certificates: [],
   freeBytes: -1,
@@ -155,6 +163,13 @@ function hostOf(at: number, size: number, { host }: Sample): HostSeen {
     fenced: false,
     leftOut: false,
     fencedBy: '',
+    fencedAt: '',
+    data: isMember ? 'there' : 'none',
+    memberId: isMember ? `a${at}` : '',
+    clusterId: isMember ? 'c1' : '',
+    databaseBytes: -1,
+    copies: [],
+    obstacles: [],
     service: isMember ? 'running' : 'stopped',
     version: '3.6.16',
     freeBytes: 30 * GiB,

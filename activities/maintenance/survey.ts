@@ -7,20 +7,26 @@ import { assess } from '../etcd/look/assess.ts'
 import { inspectCluster } from '../etcd/look/inspect.ts'
 import type { Inspection } from '../etcd/look/inspection.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
-import { InputError } from '../common/failure.ts'
+import { attempt, InputError } from '../common/failure.ts'
 import { expiryOf } from '../host/look/judge-certificate.ts'
 import { clusterNamed } from '../common/look-up.ts'
+import { examineQuorum } from '../etcd/guard/quorum-lost.ts'
+import { kubernetesInspect } from '../kubernetes/inspect.ts'
+import { controlPlane as controlPlaneOutput } from '../kubernetes/judge.ts'
+import { sshLine } from './command-line.ts'
+import { findMoves, setAsideByRestore } from './interrupted.ts'
+import { examineStart } from './survey-start.ts'
 import { defaultWorthBytes, worthDefragmenting } from './fragmentation.ts'
 import { quotaBytesOf } from './quota.ts'
 import { adviceFor } from './survey-advice.ts'
 import { certificateSeen, surveyHost } from './survey-host.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './survey-report.ts'
-import { type CertificateSeen, type DatabaseSeen, surveyed } from './survey-view.ts'
+import { type CertificateSeen, type DatabaseSeen, type Surveyed, surveyed } from './survey-view.ts'
 
 export const survey = defineAction({
   name: 'etcd.survey',
   title: 'look at every member and every host',
-  doc: 'Examines a cluster and gives advice. Checks every member like etcd.inspect, and every host over SSH: service, disk, clock, certificates, installed version, and connections to peer ports. Recommends what to do, and with which runbook. Also works with members and hosts that are down, or without a quorum, and reports the checks that failed. Changes nothing.',
+  doc: "Examines a cluster and gives advice. Checks every member like etcd.inspect, and every host over SSH: service, data, disk, clock, certificates, installed version, connections to peer ports, and what will break the next start. Reads from etcd's log why a member ended, and finds what interrupted runs left. Recommends what to do, and names one next command. Also works with members and hosts that are down, or without a quorum, and reports the checks that failed. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -33,6 +39,10 @@ export const survey = defineAction({
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 5 * 60_000,
+  complete: (given) => ({
+    next: { command: '', kind: 'none', text: '', runbook: '', inputs: {}, host: '', script: '' },
+    ...given,
+  }),
   run: async ({ cluster: name, hash }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const [members, hosts, own] = await Promise.all([
@@ -42,27 +52,66 @@ export const survey = defineAction({
       ),
       ownCertificates(cluster),
     ])
-    const found = {
-      cluster: name,
-      etcd: members.etcd,
-      databases: members.databases,
-      hosts: hosts.map(({ seen }) => seen),
+    const { etcd, databases } = members
+    const [examined, quorum, controlPlane] = await Promise.all([
+      Promise.all(hosts.map(({ seen }) => examineStart(context, cluster, seen, etcd))),
+      members.unknown.length > 0 ? unasked(members.unknown) : quorumOf(context, cluster, etcd),
+      controlPlaneOf(context, cluster, etcd),
+    ])
+    const seen = examined.map((each) => each.seen)
+    const facts = {
+      etcd,
+      databases,
+      hosts: seen,
       ways: hosts.flatMap(({ ways }) => ways),
       certificates: own.certificates,
+      moves: await findMoves(context, cluster, { etcd, hosts: seen }),
+      unknown: [members, own, ...hosts, ...examined].flatMap(({ unknown }) => unknown),
     }
-    const advice = adviceFor(found)
+    const found = { ...facts, cluster: name, quorum, controlPlane }
+    const advice = adviceFor(found, (host, script) => sshLine(context.inventory, host, script))
     return {
       summary: summaryOf(found),
-      advice: advice.map(({ text }) => text),
-      runbooks: [...new Set(advice.map(({ runbook }) => runbook).filter(Boolean))],
-      unknown: [...members.unknown, ...own.unknown, ...hosts.flatMap(({ unknown }) => unknown)],
+      advice: advice.all.map(({ text }) => text),
+      next: advice.next,
+      runbooks: [...new Set(advice.all.map(({ runbook }) => runbook).filter(Boolean))],
+      setAside: quorum.lost === 'no' ? [] : setAsideByRestore(seen),
       memberLines: memberLines(found),
       hostLines: hostLines(found),
       networkLines: networkLines(found),
-      ...found,
+      ...facts,
     }
   },
 })
+
+const unasked = (why: readonly string[]): Surveyed['quorum'] => ({
+  lost: 'unknown',
+  why: why.join(' '),
+  recoverable: false,
+})
+
+/** Without a read through the quorum, the verdict is that of the guard, so that a recovery never contradicts the advice. */
+async function quorumOf(
+  context: ActionContext,
+  cluster: Cluster,
+  etcd: Inspection,
+): Promise<Surveyed['quorum']> {
+  if (etcd.quorumLives === 'yes') return { lost: 'no', why: '', recoverable: false }
+  const verdict = await attempt(() => examineQuorum(context, cluster))
+  return 'why' in verdict ? unasked([verdict.why]) : verdict.value
+}
+
+/** A control plane beside other service managers matters only for a recovery. */
+async function controlPlaneOf(
+  context: ActionContext,
+  cluster: Cluster,
+  etcd: Inspection,
+): Promise<Surveyed['controlPlane']> {
+  const hasPods = Object.values(cluster.etcd).some(({ service }) => service.manager === 'static-pod')
+  if (!hasPods && cluster.after.kubeApiserver.length === 0 && etcd.quorumLives === 'yes')
+    return { planes: [], stopped: [] }
+  return controlPlaneOutput.parse(await kubernetesInspect.prepare({ cluster: cluster.name }).run(context))
+}
 
 interface MembersSeen {
   readonly etcd: Inspection
@@ -110,7 +159,7 @@ function databasesOf(context: ActionContext, cluster: Cluster, etcd: Inspection)
   const answering = etcd.members.filter(({ reachable }) => reachable)
   return Promise.all(
     answering.map(async (view) => {
-      const quotaBytes = await quotaBytesOf(cluster, view, { signal: context.signal })
+      const quotaBytes = await quotaBytesOf(context, cluster, view)
       const { name: member, dbSizeBytes: sizeBytes, dbSizeInUseBytes: inUseBytes } = view
       const { worth } = worthDefragmenting({ sizeBytes, inUseBytes, quotaBytes, noSpace }, defaultWorthBytes)
       return { member, sizeBytes, inUseBytes, quotaBytes, worth }

@@ -1,4 +1,5 @@
 import { bytesText } from '../../dsl/text/duration.ts'
+import { isRecord } from '../../dsl/text/json.ts'
 import { table } from './table.ts'
 import { hanging, plainLine } from './terminal.ts'
 
@@ -6,7 +7,9 @@ import { hanging, plainLine } from './terminal.ts'
 export function outputLines(outputs: Readonly<Record<string, unknown>>, columns: number): readonly string[] {
   const width = Math.max(0, ...Object.keys(outputs).map((name) => name.length))
   return Object.entries(outputs).flatMap(([name, value]) => {
-    const lines = isTexts(value) ? value.flatMap((item) => itemLines(item, columns - 4)) : rowLines(value)
+    const lines = isTexts(value)
+      ? value.flatMap((item) => itemLines(item, columns - 4))
+      : [...rowLines(value), ...fieldLines(value)]
     return lines.length > 0
       ? [`  ${name}`, ...lines.map((line) => `    ${line}`)]
       : [`  ${name.padEnd(width)}  ${plainLine(outputText(name, value))}`]
@@ -24,6 +27,15 @@ function rowLines(value: unknown): readonly string[] {
   if (keys.length === 0) return []
   const rows = value.map((row) => keys.map((key) => String(row[key] ?? '')))
   return table(keys.map(plainLine), rows, Infinity).split('\n')
+}
+
+/** Returns the next step that etcd-inspect advises, with its command in one piece. Other fields appear only in `--json`. */
+function fieldLines(value: unknown): readonly string[] {
+  if (!isRecord(value) || !['command', 'kind', 'script'].every((key) => key in value)) return []
+  return ['kind', 'host', 'command'].flatMap((key) => {
+    const field = value[key]
+    return typeof field === 'string' && field !== '' ? [`${key.padEnd(7)}  ${plainLine(field)}`] : []
+  })
 }
 
 const isPlain = (row: unknown): row is Readonly<Record<string, string | number | boolean>> =>

@@ -1,7 +1,19 @@
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { followAdvice } from '../support/follow-advice.ts'
-import { leaderNow, membersNow, startWorld, until, whoIsWhere, type World } from '../support/world.ts'
+import type { NextStep } from '../../activities/maintenance/survey-view.ts'
+import { followAdvice, followUntilHealthy } from '../support/follow-advice.ts'
+import { untilSound } from '../support/membership.ts'
+import {
+  inventoryText,
+  leaderNow,
+  membersNow,
+  startWorld,
+  until,
+  whoIsWhere,
+  withClient,
+  type World,
+} from '../support/world.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
 /** Each advice of etcd-inspect ends with a command. The command is run unchanged and must solve the problem. */
@@ -12,11 +24,71 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => world?.close(), 60_000)
 
-test('a member that is down is replaced', async () => {
-  const dead = Object.keys(whoIsWhere(world).hosts).find((name) => name !== 'etcd-1') ?? ''
-  await world.lab.run(whoIsWhere(world).hosts[dead] ?? '', 'etcd-stop')
-  expect(await followAdvice(world, new RegExp(`^${dead} is down: etcd is stopped`))).toEqual([])
-  expect(await membersNow(world)).toHaveLength(3)
+const follower = () => {
+  const [name = '', host = ''] =
+    Object.entries(whoIsWhere(world).hosts).find(([each]) => each !== 'etcd-1') ?? []
+  return { name, host, layout: world.lab.host(host).layout }
+}
+const runbooksOf = (steps: readonly NextStep[]) => steps.map(({ runbook, kind }) => runbook || kind)
+
+test('a member that was stopped is started', async () => {
+  await world.lab.run(follower().host, 'etcd-stop')
+  const steps = await followUntilHealthy(world)
+  expect(runbooksOf(steps)).toEqual(['etcd-start-members'])
+  expect(steps[0]?.text).toMatch('etcd was stopped on purpose')
+  await untilSound(world, 3)
+}, 180_000)
+
+async function stopWithDamagedLog(): Promise<string> {
+  const { host, layout } = follower()
+  const value = `in the log at ${Date.now()}`
+  await withClient(world, (client) => client.putAll([['damaged', value]]))
+  await withClient(world, (client) => client.putAll([['later', 'another']]))
+  await untilSound(world, 3)
+  await world.lab.run(host, 'etcd-stop')
+  const wal = join(layout.dataDir, 'member/wal/0000000000000000-0000000000000000.wal')
+  const bytes = readFileSync(wal)
+  bytes.write('I', bytes.indexOf(value))
+  writeFileSync(wal, bytes)
+  return host
+}
+
+test('a member with a damaged log is replaced', async () => {
+  await world.lab.run(await stopWithDamagedLog(), 'etcd-start')
+  const steps = await followUntilHealthy(world)
+  expect(runbooksOf(steps)).toEqual(['etcd-replace-member'])
+  expect(steps[0]?.text).toMatch(/is damaged\. Its log says "walpb: crc mismatch/)
+  await untilSound(world, 3)
+}, 180_000)
+
+test('without a log in the inventory, a start that failed is not advised again', async () => {
+  writeFileSync(world.lab.inventory, inventoryText(world).replaceAll(/^ +log: .*\n/gm, ''))
+  await stopWithDamagedLog()
+  await expect(followUntilHealthy(world)).rejects.toThrow(/etcd-start-members.* failed: .*crc mismatch/s)
+  expect(runbooksOf(await followUntilHealthy(world))).toEqual(['etcd-replace-member'])
+  await untilSound(world, 3)
+}, 180_000)
+
+test('force-new-cluster that was left in a file is removed', async () => {
+  const { layout } = follower()
+  const before = readFileSync(layout.environment, 'utf8')
+  appendFileSync(layout.environment, 'ETCD_FORCE_NEW_CLUSTER=true\n')
+  expect(runbooksOf(await followUntilHealthy(world))).toEqual(['shell'])
+  expect(readFileSync(layout.environment, 'utf8')).toBe(before)
+}, 180_000)
+
+test('a member that was restored alone, and leads a cluster of its own, is replaced', async () => {
+  const { host, layout } = follower()
+  const snapshot = join(world.directory, 'alone.db')
+  expect((await etcdctl(world, host, ['snapshot', 'save', snapshot])).code).toBe(0)
+  await world.lab.run(host, 'etcd-stop')
+  rmSync(layout.dataDir, { recursive: true })
+  await world.lab.run(host, 'etcdutl', ['snapshot', 'restore', snapshot, '--data-dir', layout.dataDir])
+  await world.lab.run(host, 'etcd-start')
+  const leads = async () => (await etcdctl(world, host, ['put', 'alone', 'yes'])).code === 0
+  await until('it to lead', leads, 30_000)
+  expect(runbooksOf(await followUntilHealthy(world))).toEqual(['etcd-replace-member'])
+  await untilSound(world, 3)
 }, 180_000)
 
 test('after a member was removed by hand, its data is removed, and a third voter is added', async () => {
@@ -29,10 +101,14 @@ test('after a member was removed by hand, its data is removed, and a third voter
       .split('\n')
       .find((line) => line.includes(` ${name},`))
       ?.split(',')[0] ?? ''
-  await until(`etcd to remove ${name}`, async () => {
-    const { code } = await etcdctl(world, whoIsWhere(world).hosts[leader] ?? '', ['member', 'remove', id])
-    return code === 0
-  })
+  await until(
+    `etcd to remove ${name}`,
+    async () => {
+      const { code } = await etcdctl(world, whoIsWhere(world).hosts[leader] ?? '', ['member', 'remove', id])
+      return code === 0
+    },
+    30_000,
+  )
   expect(
     await followAdvice(
       world,

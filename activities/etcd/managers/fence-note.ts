@@ -1,5 +1,4 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { textOnHost } from '../../host/look/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from './manager.ts'
 
@@ -18,9 +17,15 @@ export function fencing(
   return ['sh', '-c', script, 'fence', ...words, ...serviceManager(layout.service)[to]]
 }
 
-/** Returns the ID of the run that fenced etcd on a host, or "" if there is no note. */
-export async function fencedBy(host: RemoteHost, layout: EtcdLayout): Promise<string> {
-  return (await textOnHost(host, noteOf(host, layout)))?.trim() ?? ''
+/** Returns the ID of the run that fenced etcd on a host, and the time as 20260301T140530Z or "". */
+export async function readFenceNote(
+  host: RemoteHost,
+  layout: EtcdLayout,
+): Promise<{ readonly run: string; readonly at: string } | undefined> {
+  const read = 'head -n 1 "$1" && date -u -r "$1" +%Y%m%dT%H%M%SZ'
+  const argv = ['sh', '-c', read, 'fence', noteOf(host, layout)]
+  const [run = '', at = ''] = (await host.exec({ reads: true, argv, privileged: true })).stdout.split('\n')
+  return run === '' ? undefined : { run, at }
 }
 
 /** Arguments: note, run or "", command. Succeeds without a note, because only the fence itself matters. */

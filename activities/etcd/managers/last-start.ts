@@ -11,15 +11,29 @@ export async function readLastStart(host: RemoteHost, service: Service): Promise
   return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
 }
 
+/** Does the same for a file to which etcd writes its log itself. */
+export async function readLastStartIn(host: RemoteHost, file: string): Promise<LastStart> {
+  const log = await printLog(host, ['log', fileScript, file])
+  return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
+}
+
+type LogText = { readonly value: string } | { readonly why: string }
+
+/** A name, the script that prints the log, and its arguments. */
+type LogSource = readonly [string, string, ...string[]]
+
 /** Returns the end of etcd's log. With `minutes` it leaves out what is older, as far as the manager tells. */
-export async function readLog(
-  host: RemoteHost,
-  service: Service,
-  minutes?: number,
-): Promise<{ readonly value: string } | { readonly why: string }> {
+export async function readLog(host: RemoteHost, service: Service, minutes?: number): Promise<LogText> {
   const source = sourceOf(service)
   if (!source) return { why: 'The inventory does not name its log (etcd.service.log).' }
-  const [name, script, ...words] = source
+  return printLog(host, source, minutes)
+}
+
+async function printLog(
+  host: RemoteHost,
+  [name, script, ...words]: LogSource,
+  minutes?: number,
+): Promise<LogText> {
   const text = `minutes=$1; shift\nprint_log() {\n${script}\n}\n${shortened}`
   const argv = ['sh', '-c', text, name, String(minutes ?? ''), ...words]
   // etcd logs the keys of slow requests.
@@ -36,8 +50,7 @@ print_log "$@" | cut -c 1-1000 |
   awk '/^go\.etcd\.io\/bbolt/ || !/^([ \t]|$|goroutine |created by |-- |[a-z][^ ]*\(.*\)$)/' | tail -n 400
 `
 
-/** Returns a name, the script that prints the log, and its arguments. */
-function sourceOf(service: Service): readonly [string, string, ...string[]] | undefined {
+function sourceOf(service: Service): LogSource | undefined {
   switch (service.manager) {
     case 'systemd':
       return ['journal', journalScript, service.unit]

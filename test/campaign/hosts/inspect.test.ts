@@ -80,7 +80,7 @@ function testFaults(): void {
     expect(stopped.members).toMatch(/^etcd-2 +h2 +DOWN /m)
     expect(stopped.hosts).toMatch(/^h2 +etcd-2 +yes +STOPPED /m)
     expect(stopped.advice).toMatch(
-      /^etcd-2 is down: etcd is stopped on h2\. Start it there\. .* -i member=etcd-2 -i to=h4/,
+      /^etcd-2 is down: etcd is stopped on h2\. etcd was stopped on purpose\. .*etcd-start-members -c demo -i members=etcd-2/,
     )
     expect(stopped.advice).not.toMatch(/peer port/)
 
@@ -88,7 +88,7 @@ function testFaults(): void {
     const gone = await inspect()
     expect(gone.hosts).toMatch(/^h2 +etcd-2 +NO +\? .*\n(.*\n)*h2 by SSH: .*h2/m)
     expect(gone.advice).toMatch(
-      /^etcd-2 is down, and h2 does not answer over SSH\. .*etcd-replace-member -c demo -i member=etcd-2 -i to=h4/,
+      /^etcd-2 does not answer, and h2 does not answer over SSH\. .*etcd-replace-member -c demo -i member=etcd-2 -i to=h4/,
     )
     expect(gone.network).toMatch(/^h1 +yes +NO +yes$/m)
 
@@ -154,14 +154,14 @@ function testFaults(): void {
     const stopped = await inspect()
     expect(stopped.summary).toMatch(/^demo: 0 of 3 members healthy, nobody leads, the quorum is lost/)
     expect(stopped.advice).toMatch(
-      /^The quorum of demo is lost .* does not run on h2, h3, which can be reached: start it there/,
+      /^The quorum of demo is lost .* does not run on h2, h3, where its data is in place: etcd-recover starts it/,
     )
 
     await world.lab.kill('h2')
     await world.lab.kill('h3')
     const lost = await inspect()
     expect(lost.advice).toMatch(
-      /^The quorum of demo is lost \(2 of 3 voters are needed\): .* etcd-recover shows what is left/,
+      /^It is unknown whether demo has a quorum\. .* etcd-recover shows what is left.* -i acknowledgeUnreachable=h2,h3/,
     )
     expect(lost.hosts).toMatch(/^h3 +etcd-3 +NO /m)
 

@@ -1,0 +1,111 @@
+import { hasFailed } from '../etcd/managers/exit-cause.ts'
+import { expiredCertificates } from '../recover/survey-judge.ts'
+import { adviceOnRepair, howItEnded, isDataBad, needsPerson } from './advise-down.ts'
+import { directoryHint } from './advise-hosts.ts'
+import { setAsideByRestore } from './interrupted.ts'
+import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+
+const named = (some: readonly HostSeen[]): string => some.map(({ host }) => host).join(', ')
+
+/** Returns the advice on a cluster whose quorum is lost or unknown: the next step, then why each member is down. */
+export function adviceOnQuorum(seen: Surveyed): readonly Advice[] {
+  const own = seen.hosts.filter(({ member }) => member !== '')
+  const first = nextStep(seen, own)
+  const ended = own.filter((host) => hasEnded(host) && !first.text.includes(howItEnded(host)))
+  return [first, ...ended.map((host) => adviceOnRepair(host) ?? { host: host.host, text: howItEnded(host) })]
+}
+
+const hasEnded = ({ service }: HostSeen): boolean => service === 'stopped' || service === 'restarting'
+
+function nextStep(seen: Surveyed, own: readonly HostSeen[]): Advice {
+  const { cluster, etcd, quorum } = seen
+  const lost =
+    quorum.lost === 'yes'
+      ? `The quorum of ${cluster} is lost (${etcd.quorum} of ${etcd.voters} voters are needed): no member has a leader.`
+      : `It is unknown whether ${cluster} has a quorum. ${quorum.why}`
+  if (![...own, ...etcd.members].some(({ reachable }) => reachable))
+    return {
+      runbook: 'etcd-recover',
+      text: `Neither a member of ${cluster} nor any of their hosts answers. Check the network and the SSH settings of the worker first. If the hosts are really lost, etcd-recover shows what is left and what each way to recover would lose.`,
+      ...(seen.hosts.some(({ reachable }) => reachable) && recovery(seen, 'restore')),
+      afterRepair: true,
+    }
+  const expired = own.filter(({ certificates }) => certificates.some(({ days }) => days < 0))
+  if (expired.length > own.length - etcd.quorum)
+    return {
+      runbook: 'etcd-renew-certificates',
+      inputs: { certificates: 'DIRECTORY' },
+      afterRepair: true,
+      text: `${lost} ${expiredCertificates(expired)} ${directoryHint}`,
+    }
+  if (!quorum.recoverable) return { text: lost }
+  const aside = setAsideByRestore(seen.hosts)
+  if (aside.length > 0)
+    return {
+      runbook: 'etcd-put-back-data',
+      inputs: {},
+      text: `${lost} A restore was interrupted after it had set the data of ${aside.map(({ host }) => host).join(', ')} aside. Let it end if it is open (quorate runs). Otherwise put the data back with etcd-put-back-data, so that a recovery can use it.`,
+    }
+  const able = own.filter(
+    (host) => host.data === 'there' && host.memberId !== '' && !(hasEnded(host) && isDataBad(host)),
+  )
+  if (able.length >= etcd.quorum) return adviceOnStart(seen, able, lost)
+  const { runbook, inputs } = recovery(seen, 'restore')
+  const silent = inputs['acknowledgeUnreachable']
+  const confirms = silent
+    ? ` Bring ${silent} back if you can: the command confirms that etcd stays off there.`
+    : ''
+  return {
+    runbook,
+    inputs,
+    text: `${lost} ${runbook} shows what is left and what each way to recover would lose, and asks before it changes anything.${confirms}`,
+  }
+}
+
+/** Enough members have their data, so nothing has to be lost. */
+function adviceOnStart(seen: Surveyed, able: readonly HostSeen[], lost: string): Advice {
+  const { quorum } = seen.etcd
+  const running = able.filter(({ service }) => service === 'running')
+  const ended = able.filter(hasEnded)
+  const { runbook, inputs } = recovery(seen, 'start')
+  // A repair does not change the log, and etcd-recover recommends no start that has failed.
+  const isRepaired = ended.some(({ lastStart }) => hasFailed(lastStart))
+  const start = { runbook, inputs: { ...(isRepaired && { way: 'start' }), ...inputs } }
+  const [repair] = ended.flatMap((host) => adviceOnRepair(host) ?? [])
+  if (repair) return { ...repair, text: `${lost} Nothing has to be lost. ${repair.text}` }
+  const broken = ended.find(needsPerson)
+  if (broken)
+    return {
+      ...start,
+      host: broken.host,
+      afterRepair: true,
+      text: `${lost} Nothing has to be lost. ${howItEnded(broken)} Correct that, then start the members with etcd-recover.`,
+    }
+  if (running.length >= quorum || ended.length === 0)
+    return {
+      ...start,
+      afterRepair: true,
+      text: `${lost} etcd runs on ${named(running)}, which would be enough. Nothing is lost yet: check first whether they reach each other (the network below), and read their logs. Use etcd-recover only if you cannot repair that.`,
+    }
+  const plane = seen.controlPlane.planes.length > 0 ? ' If they do not start, use kubernetes-restore.' : ''
+  return {
+    ...start,
+    text: `${lost} etcd does not run on ${named(ended)}, where its data is in place: etcd-recover starts it there, and nothing is lost.${plane}`,
+  }
+}
+
+/** A control plane has to stop during a restore. It finds members that are only started again by itself. */
+function recovery({ hosts, controlPlane }: Surveyed, way: 'start' | 'restore') {
+  const silent = hosts.filter(({ reachable, leftOut }) => !reachable && !leftOut).map(({ host }) => host)
+  const inputs: Record<string, string> =
+    silent.length === 0 ? {} : { acknowledgeUnreachable: silent.join(',') }
+  const isPlane = way === 'restore' && controlPlane.planes.length > 0
+  return { runbook: isPlane ? 'kubernetes-restore' : 'etcd-recover', inputs }
+}
+
+/** Returns advice on a control plane that a restore has stopped and not started again. */
+export function adviceOnControlPlane(seen: Surveyed): readonly Advice[] {
+  const { stopped } = seen.controlPlane
+  const text = `A run has stopped the control plane on ${stopped.join(', ')}. Let it end if it is open (quorate runs). Otherwise kubernetes-restore starts the control plane again, and leaves etcd as it is.`
+  return stopped.length === 0 ? [] : [{ ...recovery(seen, 'restore'), text }]
+}

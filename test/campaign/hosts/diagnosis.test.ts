@@ -1,0 +1,84 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
+import { followUntilHealthy, nextStep } from '../../support/follow-advice.ts'
+import { untilSound } from '../../support/membership.ts'
+import { terminateAtNextChange } from '../../support/terminate.ts'
+import { until, whileWriting } from '../../support/world.ts'
+
+/** etcd-inspect reads from the journal why members died under systemd, and its advice brings them back. */
+describeOnHosts('the diagnosis', () => {
+  let world: HostsWorld
+  beforeAll(async () => {
+    world = await startHostsWorld({ version: '3.5', versions: ['3.6'], spares: 1 })
+  }, 240_000)
+  afterAll(() => world?.close(), 60_000)
+
+  const startFailing = async (host: string): Promise<void> => {
+    await shell(world.lab, host, 'systemctl start etcd.service || true')
+  }
+
+  test('data of root: one ssh line gives it back', async () => {
+    await world.lab.stopEtcd('h2')
+    await shell(world.lab, 'h2', 'chown -R root:root /var/lib/etcd/member')
+    await startFailing('h2')
+    const [first] = await followUntilHealthy(world)
+    expect(first).toMatchObject({
+      kind: 'shell',
+      host: 'h2',
+      command: expect.stringMatching(/^ssh .*chown -R etcd/),
+    })
+    expect(first?.text).toMatch(/may not use one of its files\. Its log says ".*permission denied"/)
+    await untilSound(world, 3)
+  }, 240_000)
+
+  test('full disks: the first advice is to make room, and nothing is lost', async () => {
+    const hosts = ['h1', 'h2', 'h3']
+    for (const host of hosts) await world.lab.stopEtcd(host)
+    for (const host of hosts) await world.lab.fillDisk(host)
+    await Promise.all(hosts.map(startFailing))
+    const full = await nextStep(world)
+    expect(full).toMatchObject({ kind: 'person', host: 'h1' })
+    expect(full.text).toMatch(/its database has [1-9].*no space left on device.* Make room first/)
+    for (const host of hosts) await world.lab.freeDisk(host)
+    await until('etcd-inspect to see the room', async () => (await nextStep(world)).kind !== 'person')
+    await followUntilHealthy(world)
+    await untilSound(world, 3)
+  }, 240_000)
+
+  test('a database that is cut off: the crash loop is named, and the member replaced', async () => {
+    await world.lab.stopEtcd('h3')
+    await shell(world.lab, 'h3', 'truncate -s 9000 /var/lib/etcd/member/snap/db')
+    await startFailing('h3')
+    const steps = await followUntilHealthy(world)
+    expect(steps.map(({ runbook }) => runbook)).toEqual(['etcd-replace-member'])
+    expect(steps[0]?.text).toMatch(/keeps crashing\. etcd ended because its database is damaged/)
+    await untilSound(world, 3)
+  }, 240_000)
+
+  test('an upgrade that is terminated at each change is finished', async () => {
+    const version = versionOf(world.lab, '3.6')
+    const show =
+      'cd /var/lib/quorate/jobs && for job in *"$1"*; do ls "$job"/*/code || echo "$job runs"; done'
+    const jobs = async (key: string) => {
+      const all = world.lab.hosts.map(({ name }) => world.lab.run(name, ['sh', '-c', show, 'jobs', key]))
+      return (await Promise.all(all))
+        .flatMap(({ stdout }) => stdout.split('\n'))
+        .filter((job) => !job.includes('*'))
+    }
+    const done = new Set<string>()
+    const advised: string[] = []
+    const { lost } = await whileWriting(world, async () => {
+      while (!advised.includes('etcd-rolling-upgrade')) {
+        const inputs = { cluster: 'demo', version, soak: '200ms', ask: false }
+        expect(
+          await terminateAtNextChange(await world.start('etcd-rolling-upgrade', inputs), done, jobs),
+        ).toBe(true)
+        advised.push(...(await followUntilHealthy(world)).map(({ runbook }) => runbook))
+        await untilSound(world, 3)
+      }
+    })
+    expect(lost).toEqual([])
+    const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
+    expect(outputs['summary']).toMatch(`, etcd ${version}, `)
+  }, 900_000)
+})

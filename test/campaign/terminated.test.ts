@@ -1,0 +1,115 @@
+import { rmSync } from 'node:fs'
+import { afterEach, expect, test } from '@jest/globals'
+import { followUntilHealthy } from '../support/follow-advice.ts'
+import { terminateAtNextChange } from '../support/terminate.ts'
+import { untilSound } from '../support/membership.ts'
+import {
+  type Inputs,
+  jobsOf,
+  leaderNow,
+  startRun,
+  startWorld,
+  whileWriting,
+  whoIsWhere,
+  withClient,
+  type World,
+} from '../support/world.ts'
+
+/** A run is terminated at each of its changes in turn. The advice of etcd-inspect must lead to a healthy cluster. */
+
+let world: World
+afterEach(() => world?.close(), 60_000)
+
+const terminateAtNext = async (runbook: string, inputs: Inputs, done: Set<string>): Promise<boolean> =>
+  terminateAtNextChange(
+    await startRun(world.connection, runbook, { cluster: 'demo', ...inputs }),
+    done,
+    (key) =>
+      jobsOf(world, key).map(
+        ({ job, starts, codes }) => `${job} ${codes.length < starts ? 'runs' : 'ended'}`,
+      ),
+  )
+
+/** Terminates the runbook at each change while a client writes. Returns the runbooks that the advice named. */
+async function adviceAfterEachChange(
+  runbook: string,
+  prepare: () => Inputs | Promise<Inputs>,
+  upkeep: readonly string[] = [],
+): Promise<readonly string[]> {
+  const done = new Set<string>()
+  const advised = new Set<string>()
+  const { lost } = await whileWriting(world, async () => {
+    while (await terminateAtNext(runbook, await prepare(), done)) {
+      const steps = await followUntilHealthy(world, upkeep).catch((error: Error) => {
+        throw new Error(`Terminated at ${[...done].at(-1)}: ${error.message}`)
+      })
+      for (const step of steps) advised.add(step.runbook)
+      await untilSound(world, Object.keys(whoIsWhere(world).hosts))
+    }
+  })
+  expect(lost).toEqual([])
+  return [...advised].toSorted()
+}
+
+async function follower(): Promise<{ readonly member: string; readonly host: string }> {
+  const leader = await leaderNow(world)
+  const [member = '', host = ''] =
+    Object.entries(whoIsWhere(world).hosts).find(([name]) => name !== leader) ?? []
+  return { member, host }
+}
+
+const quick = { stable: '200ms' }
+
+test('a move', async () => {
+  world = await startWorld()
+  const inputs = async () => ({
+    member: (await follower()).member,
+    to: whoIsWhere(world).free.name,
+    ...quick,
+  })
+  expect(await adviceAfterEachChange('etcd-migrate-node', inputs)).toEqual([
+    'etcd-finish-move',
+    'etcd-start-members',
+  ])
+}, 1_200_000)
+
+test('the replacement of a dead member', async () => {
+  world = await startWorld()
+  const inputs = async () => {
+    const { member, host } = await follower()
+    await world.lab.kill(host)
+    return { member, to: whoIsWhere(world).free.name, ...quick }
+  }
+  expect(await adviceAfterEachChange('etcd-replace-member', inputs, ['etcd-expand'])).toEqual(
+    expect.arrayContaining(['etcd-expand', 'etcd-finish-join', 'etcd-remove-member', 'etcd-start-members']),
+  )
+  await untilSound(world, 3)
+}, 1_200_000)
+
+test('a restart', async () => {
+  world = await startWorld()
+  const advised = await adviceAfterEachChange('etcd-rolling-restart', () => ({ soak: '200ms' }))
+  expect(advised.filter((runbook) => runbook !== 'etcd-start-members')).toEqual([])
+}, 600_000)
+
+test('a restore from a survivor', async () => {
+  world = await startWorld()
+  const done = new Set<string>()
+  const advised = new Set<string>()
+  for (let round = 0; ; round++) {
+    await withClient(world, (client) => client.putAll([[`round/${round}`, 'kept']]))
+    await untilSound(world, 3)
+    const [survivor = '', ...others] = Object.values(whoIsWhere(world).hosts)
+    for (const host of [...others, survivor]) await world.lab.run(host, 'etcd-stop')
+    for (const host of others) rmSync(world.lab.host(host).layout.dataDir, { recursive: true })
+    if (!(await terminateAtNext('etcd-restore-survivor', { approved: true, ...quick }, done))) break
+    const steps = await followUntilHealthy(world).catch((error: Error) => {
+      throw new Error(`Terminated at ${[...done].at(-1)}: ${error.message}`)
+    })
+    for (const step of steps) advised.add(step.runbook)
+    await untilSound(world, 3)
+    const { keys } = await withClient(world, (client) => client.keys('round/', 100))
+    expect(keys).toHaveLength(round + 1)
+  }
+  expect([...advised]).toEqual(expect.arrayContaining(['etcd-put-back-data', 'etcd-recover']))
+}, 1_800_000)

@@ -1,0 +1,47 @@
+import { catalogue } from '../../activities/catalogue.ts'
+import { recordOf } from '../../dsl/text/json.ts'
+import { growingHistory } from './growing.ts'
+import { type Started, until } from './world.ts'
+
+/** Returns a line for each job of a run on the hosts. That of a job that has not ended ends with `runs`. */
+type Jobs = (runKey: string) => readonly string[] | Promise<readonly string[]>
+
+/** The state of a pending activity that no worker has taken yet. */
+const SCHEDULED = 1
+
+/**
+ * Terminates a run when it begins a change that is not in `done`, and adds that step to it. Waits until the hosts are at
+ * rest. Returns false if the run ended first.
+ */
+export async function terminateAtNextChange(run: Started, done: Set<string>, jobs: Jobs): Promise<boolean> {
+  for await (const events of growingHistory(run.handle, 180_000))
+    for (const { activityTaskScheduledEventAttributes: scheduled } of events) {
+      const action = catalogue.get(scheduled?.activityType?.name ?? '')
+      if (action === undefined || action.effect === 'read' || action.name === 'etcd.backup') continue
+      const request = recordOf(
+        JSON.parse(Buffer.from(scheduled?.input?.payloads?.[0]?.data ?? []).toString()),
+      )
+      const step = String(request['step']).replaceAll(/\[[^\]]*\]/g, '[]')
+      if (done.has(step)) continue
+      done.add(step)
+      const hasBegun = async () =>
+        !(await run.handle.describe()).raw.pendingActivities?.some(({ state }) => Number(state) === SCHEDULED)
+      await until(`${step} to begin`, hasBegun, 30_000, 10)
+      await run.handle.terminate(`at ${step}`).catch(() => undefined)
+      await untilAtRest(() => jobs(String(recordOf(request['run'])['key'])))
+      return true
+    }
+  await run.result()
+  return false
+}
+
+/** An action goes on until its next heartbeat, at most two seconds in these tests, and a job until it ends. */
+async function untilAtRest(jobs: () => ReturnType<Jobs>): Promise<void> {
+  let [before, sinceMs] = ['', Date.now()]
+  await until('the terminated run to come to rest', async () => {
+    const now = await jobs()
+    if (now.join() !== before || now.some((job) => job.endsWith('runs')))
+      [before, sinceMs] = [now.join(), Date.now()]
+    return Date.now() - sinceMs > 2000
+  })
+}
