@@ -53,3 +53,13 @@ tests:
       end: waiting
       message: cluster still has no quorum
       waits: [consent, { at: gate-3, offers: [retry, abort], withheld: { rollback: nothing to roll back } }]
+
+  - name: does not call an unknown quorum alive or lost
+    given: { recover.survey: { lost: false, verdict: unknown, why: 'etcd-1 rejects requests.' } }
+    expect: { end: failed, message: It is unknown whether demo has lost its quorum, calls: [survey] }
+
+  - name: a restore that would fail is refused before the question
+    given:
+      recover.survey: { recommend: survivor, survivor: { possible: true, host: host-1, loses: '' } }
+      recover.plan: { refused: There is no room on host-2. }
+    expect: { end: failed, message: There is no room on host-2, waits: [], changes: [] }

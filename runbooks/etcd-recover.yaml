@@ -39,8 +39,10 @@ steps:
   - name: the quorum is lost
     onFailure: fail
     assert:
+      - that: steps.survey.lost || steps.survey.verdict == "no"
+        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
       - that: steps.survey.lost
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} Use a runbook for a working cluster, such as etcd-replace-member.'
+        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
 
   - name: tell people that the quorum is lost
     notify:
@@ -55,7 +57,10 @@ steps:
 
   - set:
       way: '${{ inputs.way == "recommended" ? steps.survey.recommend : inputs.way }}'
-      able: '${{ steps.survey.hosts.filter(h, h.member != "" && h.readable && h.clusterId == steps.survey.clusterId).map(h, h.host) }}'
+      # A repair does not change what etcd's log says, so whoever chooses the start gets it.
+      able: >-
+        ${{ inputs.way != "start" ? steps.survey.startable : steps.survey.hosts.filter(h, h.member != "" && h.readable &&
+        h.clusterId == steps.survey.clusterId).map(h, h.host) }}
 
   - name: the chosen way is possible
     onFailure: fail
@@ -63,11 +68,23 @@ steps:
       - that: vars.way != "none"
         else: "${{ inputs.cluster }} cannot be recovered, because no usable data or backup was found: ${{ steps.survey.because }} ${{ steps.survey.unknown.join(' ') }}"
       - that: vars.way != "start" || vars.able.size() > 0
-        else: 'No member has data to start with. Choose another way.'
+        else: 'No stopped member has data that etcd can start with. Use way=survivor or way=snapshot. ${{ steps.survey.because }}'
       - that: vars.way != "snapshot" || steps.survey.snapshot.possible
         else: '${{ steps.survey.snapshot.loses }}'
       - that: vars.way != "survivor" || steps.survey.hosts.exists(h, h.member != "" && h.data == "there")
         else: '${{ steps.survey.survivor.loses }}'
+
+  - id: plan
+    name: every member can be restored
+    if: vars.way != "start"
+    uses: recover.plan
+    with:
+      cluster: '${{ inputs.cluster }}'
+      acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+      snapshotHost: '${{ vars.way == "snapshot" ? steps.survey.snapshot.host : "" }}'
+      snapshotPath: '${{ vars.way == "snapshot" ? steps.survey.snapshot.path : "" }}'
+      survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
+    onFailure: fail
 
   - id: consent
     name: 'recover (way: ${{ vars.way }})'
@@ -89,7 +106,8 @@ steps:
             steps:
               - uses: service.enable
                 with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
-          - uses: service.startTogether
+          - name: start etcd on ${{ vars.able.join(', ') }} (if it fails, abort and run etcd-recover with way=survivor)
+            uses: service.startTogether
             with:
               cluster: '${{ inputs.cluster }}'
               hosts: '${{ vars.able }}'
@@ -101,7 +119,7 @@ steps:
             stable: ${{ inputs.stable }}
             every: 500ms
             timeout: 5m
-            else: 'The members started, but the cluster still has no quorum. Look at their logs, or run etcd-recover with way: survivor.'
+            else: 'The members started, but the cluster still has no quorum. Abort, and run etcd-recover with way=survivor.'
 
       - id: fromSurvivor
         if: vars.way == "survivor"

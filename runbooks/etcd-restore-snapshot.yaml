@@ -7,7 +7,8 @@ description: |
   keeps it from starting, and sets its data aside without deleting it. Then it restores all members from the
   same snapshot. The cluster gets a new ID, so that no old member can join it. The run raises the revision
   above all revisions that clients can have seen, so that the revision never goes backwards for them. All
-  writes after the snapshot are lost. The run shows how many before it changes anything. Afterwards, restart
+  writes after the snapshot are lost. The run shows how many, or why nobody can know,
+  before it changes anything. Afterwards, restart
   all clients that watch the cluster, such as kube-apiserver and controllers.
 
 quorum: lost
@@ -58,8 +59,10 @@ steps:
   - name: the quorum is lost
     onFailure: fail
     assert:
+      - that: steps.survey.lost || steps.survey.verdict == "no"
+        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
       - that: steps.survey.lost
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} Use a runbook for a working cluster, such as etcd-replace-member.'
+        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: inputs.snapshotPath == "" && inputs.snapshotHost == "" || inputs.snapshotPath != "" && inputs.snapshotHost != ""
         else: 'Set both snapshotHost and snapshotPath, or neither.'
       - that: inputs.snapshotPath != "" || steps.survey.newestBackup.path != ""
@@ -67,7 +70,11 @@ steps:
 
   - id: plan
     uses: recover.plan
-    with: { cluster: '${{ inputs.cluster }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }
+    with:
+      cluster: '${{ inputs.cluster }}'
+      acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+      snapshotHost: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.host : inputs.snapshotHost }}'
+      snapshotPath: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.path : inputs.snapshotPath }}'
     onFailure: fail
 
   - name: there is a host for a member
@@ -82,7 +89,7 @@ steps:
     set:
       host: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.host : inputs.snapshotHost }}'
       path: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.path : inputs.snapshotPath }}'
-      first: '${{ steps.plan.hosts[0] }}'
+      first: '${{ steps.plan.hosts.filter(h, !(h in steps.plan.newPrograms))[0] }}'
 
   # The copies go to work directories, so the cluster's own data stays unchanged.
   - id: sent
@@ -119,7 +126,7 @@ steps:
 
   # The copies are the same, but each host may have another version of etcd.
   - id: others
-    forEach: steps.plan.hosts.filter(h, h != vars.first)
+    forEach: steps.plan.hosts.filter(h, h != vars.first && !(h in steps.plan.newPrograms))
     as: host
     maxParallel: 10
     onFailure: rollback
@@ -150,6 +157,9 @@ steps:
 
   - name: note when it was taken, how many keys it has and how far to raise the revision
     set:
+      unknown: >-
+        ${{ vars.own.exists(b, has(b.clusterId) && b.clusterId != steps.survey.clusterId) ? "The backup belongs to another cluster ID than
+        the data directories." : steps.survey.whyRevisionUnknown }}
       takenAt: '${{ vars.own.size() > 0 ? vars.own[0].takenAt : "a time that nothing tells" }}'
       keys: '${{ inputs.keys >= 0 ? inputs.keys : vars.own.exists(b, b.keys >= 0) ? vars.own[0].keys : steps.snapshot.storageVersion != "" ? steps.snapshot.totalKey : -1 }}'
       # etcdutl counts one key too many if an earlier restore raised the revision, because that adds an entry
@@ -157,6 +167,17 @@ steps:
       # backup's manifest is exact.
       countedMore: '${{ inputs.keys < 0 && !vars.own.exists(b, b.keys >= 0) ? 1 : 0 }}'
       bumpBy: '${{ inputs.bump == 0 ? 0 : 2 * (vars.known - steps.snapshot.revision) > inputs.bump ? 2 * (vars.known - steps.snapshot.revision) : inputs.bump }}'
+
+  - id: loss
+    name: say what will be lost
+    set:
+      lost: >-
+        ${{ vars.unknown == "" ? string(vars.behind) + " revisions, up to " + string(steps.survey.knownRevision) + "." :
+        "an unknown number of revisions" + (vars.behind > 0 ? ", at least " + string(vars.behind) + " revisions up to " +
+        string(steps.survey.knownRevision) : "") + ". " + vars.unknown }}
+      backup: ''
+      backupHost: ''
+      alarm: ''
 
   - id: consent
     if: '!inputs.approved'
@@ -168,10 +189,21 @@ steps:
 
             ${{ steps.survey.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.survey.because : '' }}
 
-            **Later writes will be lost**: ${{ vars.behind }} revisions up to ${{ steps.survey.knownRevision }}, the highest revision found on any host.${{ steps.survey.unread.size() == 0 ? '' : ' The data of ' + steps.survey.unread.join(' and ') + ' cannot be read, so the loss may be greater.' }}${{ inputs.snapshotPath == '' && steps.survey.rejected.size() > 0 ? ' ' + steps.survey.rejected.join(' ') : '' }}
+            **Later writes will be lost**: ${{ vars.lost }}${{ inputs.snapshotPath == '' && steps.survey.rejected.size() > 0 ? ' ' + steps.survey.rejected.join(' ') : '' }}
 
             Every old member will be stopped and fenced, and its data kept. The restored members will run on ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') }}${{ steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ') }}.
             Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+
+  - id: programs
+    forEach: steps.plan.seats.filter(s, s.host in steps.plan.newPrograms)
+    as: seat
+    steps:
+      - name: '${{ seat.host }}: switch to the version of ${{ seat.model }}'
+        uses: etcd.binary.match
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}', from: '${{ seat.model }}' }
+        undo:
+          - uses: etcd.binary.restore
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}' }
 
   # No old member may run once the new cluster starts. This includes members that still run without a quorum.
   # Each host restores the snapshot meanwhile, beside its data. If that fails, the restore below does it again.
@@ -289,11 +321,11 @@ steps:
   - id: up
     name: the restored members are healthy as a new cluster
     gate: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}', at: '${{ steps.plan.at }}' }
+    with: { cluster: '${{ inputs.cluster }}', at: '${{ steps.plan.at }}', tolerate: [NOSPACE] }
     until: >-
       gate.clusterId != "" && gate.clusterId != steps.survey.clusterId && gate.leader != "" &&
       steps.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
-      gate.voters == steps.plan.seats.size() && gate.learners == 0 && gate.alarms.size() == 0 &&
+      gate.voters == steps.plan.seats.size() && gate.learners == 0 && gate.alarms.all(a, a.startsWith("NOSPACE")) &&
       gate.agree && gate.comparable && gate.revision >= steps.snapshot.revision
     stable: ${{ inputs.stable }}
     every: 500ms
@@ -309,7 +341,7 @@ steps:
         uses: inventory.remove
         with:
           cluster: '${{ inputs.cluster }}'
-          member: '${{ seat.member }}'
+          member: '${{ seat.former }}'
           keepHost: false
           formerId: '${{ steps.survey.clusterId }}'
       - name: 'inventory: ${{ seat.member }} is on ${{ seat.host }}'
@@ -341,7 +373,27 @@ steps:
       - that: vars.keys < 0 || steps.counted.keys == vars.keys || steps.counted.keys == vars.keys - vars.countedMore
         else: 'The snapshot has ${{ vars.keys }} keys, but the restored cluster has ${{ steps.counted.keys }}.'
 
+  # A snapshot brings its alarms with it. The cluster takes no writes until then, so the pauses cost little.
+  - id: space
+    name: free space, because the snapshot was taken under the alarm NOSPACE
+    if: steps.up.alarms.size() > 0
+    steps:
+      - forEach: steps.plan.seats
+        as: seat
+        steps:
+          - name: '${{ seat.member }}: defragment the database'
+            uses: etcd.defragment
+            with: { cluster: '${{ inputs.cluster }}', member: '${{ seat.member }}', outage: true }
+      - uses: etcd.alarm.disarm
+        with: { cluster: '${{ inputs.cluster }}' }
+    rescue:
+      - set:
+          alarm: '${{ inputs.cluster }} is restored and serves reads, but takes no writes, because the snapshot has the alarm NOSPACE. ${{ failure.message }}'
+      - notify:
+          message: '${{ vars.alarm }}'
+
   - id: probe
+    if: vars.alarm == ""
     uses: etcd.probe.write
     with: { cluster: '${{ inputs.cluster }}' }
 
@@ -349,9 +401,17 @@ steps:
     uses: snapshot.discard
     with: { cluster: '${{ inputs.cluster }}', hosts: '${{ steps.plan.hosts }}' }
 
-  - id: backup
-    uses: etcd.backup
-    with: { cluster: '${{ inputs.cluster }}' }
+  # The host of the backups may be among the lost ones.
+  - id: saved
+    name: take a backup of the new cluster
+    steps:
+      - id: backup
+        uses: etcd.backup
+        with: { cluster: '${{ inputs.cluster }}' }
+      - set: { backup: '${{ steps.backup.path }}', backupHost: '${{ steps.backup.host }}' }
+    rescue:
+      - notify:
+          message: '${{ inputs.cluster }} is restored, but has no backup yet: ${{ failure.message }} Repair that, then run etcd-backup.'
 
   - id: told
     name: update everything that depends on the membership
@@ -369,7 +429,10 @@ outputs:
   snapshotTakenAt: '${{ vars.takenAt }}'
   lostAfterRevision: '${{ steps.snapshot.revision }}'
   knownRevision: '${{ steps.survey.knownRevision }}'
-  lostRevisions: '${{ vars.behind }}'
+  lost: '${{ vars.unknown == "" && vars.behind == 0 ? "" : "After revision " + string(steps.snapshot.revision) + ": " + vars.lost }}'
+  # -1 if nobody can know the number. `lost` has the reason.
+  lostRevisions: '${{ vars.unknown == "" ? vars.behind : -1 }}'
+  alarm: '${{ vars.alarm }}'
   clusterIdBefore: '${{ steps.survey.clusterId }}'
   clusterId: '${{ steps.after.clusterId }}'
   revision: '${{ steps.after.revision }}'
@@ -377,5 +440,5 @@ outputs:
   agree: '${{ steps.after.agree }}'
   members: '${{ steps.plan.seats.map(s, s.member + " on " + s.host) }}'
   left: '${{ steps.plan.left }}'
-  backup: '${{ steps.backup.path }}'
-  backupHost: '${{ steps.backup.host }}'
+  backup: '${{ vars.backup }}'
+  backupHost: '${{ vars.backupHost }}'

@@ -57,8 +57,10 @@ steps:
   - name: the quorum is lost, and there is data
     onFailure: fail
     assert:
+      - that: steps.survey.lost || steps.survey.verdict == "no"
+        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
       - that: steps.survey.lost
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} Use a runbook for a working cluster, such as etcd-replace-member.'
+        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: steps.survey.hosts.exists(h, h.data == "there")
         else: 'No reachable host has data of ${{ inputs.cluster }}. Use etcd-restore-snapshot.'
       - that: inputs.host == "" || inputs.host in steps.survey.byHost && steps.survey.byHost[inputs.host].member != "" && steps.survey.byHost[inputs.host].data == "there"
@@ -66,7 +68,10 @@ steps:
 
   - id: plan
     uses: recover.plan
-    with: { cluster: '${{ inputs.cluster }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }
+    with:
+      cluster: '${{ inputs.cluster }}'
+      acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+      survivor: '${{ inputs.host == "" ? steps.survey.survivor.host : inputs.host }}'
     onFailure: fail
 
   # No old member may run while a new cluster is made from its data. A running one could crash or join the new
@@ -105,7 +110,7 @@ steps:
   - name: there is data that can be used
     onFailure: rollback
     assert:
-      - that: steps.left.survivor.possible
+      - that: inputs.host != "" || steps.left.survivor.possible
         else: 'No data directory can be used: ${{ steps.left.survivor.loses }}'
       - that: inputs.host == "" || steps.left.byHost[inputs.host].readable
         else: "The data on ${{ inputs.host }} cannot be used: ${{ inputs.host == '' ? '' : steps.left.byHost[inputs.host].why }}"
@@ -120,6 +125,17 @@ steps:
       behind: '${{ steps.left.knownIndex - steps.left.byHost[vars.host].index }}'
       unsure: '${{ steps.left.byHost[vars.host].commit > 0 && steps.left.byHost[vars.host].index > steps.left.byHost[vars.host].commit ? steps.left.byHost[vars.host].index - steps.left.byHost[vars.host].commit : 0 }}'
       unseen: '${{ steps.left.hosts.filter(h, h.member != "" && h.data == "unknown").map(h, h.host) }}'
+
+  - id: loss
+    name: say what will be lost
+    set:
+      known: '${{ steps.left.whyIndexUnknown == "" }}'
+      lost: >-
+        ${{ (steps.left.whyIndexUnknown == "" ? "" : "an unknown number. " + steps.left.whyIndexUnknown + " Known to be
+        lost: ") + (vars.behind == 0 ? "none that another log shows." : string(vars.behind) + " entries of another log
+        (up to index " + string(steps.left.knownIndex) + ").") + (vars.unsure == 0 ? "" : " The last " +
+        string(vars.unsure) + " entries of its own log were not known to be committed when it stopped, so etcd drops
+        them.") }}
 
   # The run cannot tell which data is right, and the new cluster can use the data of only one member.
   - name: choose between data that differs
@@ -151,7 +167,7 @@ steps:
 
             ${{ steps.left.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.left.because : '' }}
 
-            **Writes that will be lost**: ${{ vars.behind == 0 ? 'none that another log shows' : string(vars.behind) + ' entries of another log (up to index ' + string(steps.left.knownIndex) + ')' }}.${{ vars.unseen.size() == 0 ? '' : ' The data of ' + vars.unseen.join(' and ') + ' cannot be read, so the loss may be greater.' }}${{ vars.unsure == 0 ? '' : ' The last ' + string(vars.unsure) + ' entries of its own log were not known to be committed when it stopped, so etcd drops them.' }}
+            **Writes that will be lost**: ${{ vars.lost }}
 
             Identity: ${{ inputs.identity }}. The restored members will run on ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') }}${{ steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ') }}.
             Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
@@ -248,11 +264,14 @@ steps:
 
       - uses: etcd.backup
         with: { cluster: '${{ inputs.cluster }}' }
+        rescue:
+          - notify:
+              message: '${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run etcd-backup.'
 
       # Each new member joins as a learner, because a second voter would block all writes until it has
       # started.
       - id: grow
-        forEach: steps.plan.seats.filter(s, s.member != vars.member)
+        forEach: steps.plan.seats.filter(s, s.former != vars.member)
         as: seat
         steps:
           - call: etcd-add-member
@@ -267,6 +286,9 @@ steps:
         with: { cluster: '${{ inputs.cluster }}' }
       - uses: etcd.backup
         with: { cluster: '${{ inputs.cluster }}' }
+        rescue:
+          - notify:
+              message: '${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run etcd-backup.'
       - name: update everything that depends on the membership
         call: etcd-after-change
         with: { cluster: '${{ inputs.cluster }}' }
@@ -283,7 +305,9 @@ outputs:
   revisionOfSurvivor: '${{ steps.tried.revision }}'
   keys: '${{ steps.tried.keys }}'
   snapshot: '${{ steps.tried.path }}'
-  entriesLost: '${{ vars.behind }}'
+  lost: '${{ vars.known && vars.behind == 0 && vars.unsure == 0 ? "" : "Later writes: " + vars.lost }}'
+  # -1 if nobody can know the number. `lost` has the reason.
+  entriesLost: '${{ vars.known ? vars.behind : -1 }}'
   entriesDropped: '${{ vars.unsure }}'
   notSeen: '${{ vars.unseen }}'
   clusterIdBefore: '${{ steps.left.clusterId }}'

@@ -52,7 +52,7 @@ export async function takeSnapshot(context: ActionContext, taking: Taking): Prom
   const { flags, login } = await etcdctlAccess(host, cluster, layout)
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
-  const port = [layout.address, String(layout.clientPort)]
+  const port = [layout.clientAddress ?? layout.address, String(layout.clientPort)]
   const { stdout } = await host.job(
     jobKey(context),
     { argv: ['sh', '-c', script, 'backup', ...words, ...port, ...flags], stdin: `${login}\n` },

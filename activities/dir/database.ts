@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
 import { clientUrl, type Cluster, type EtcdLayout } from '../../dsl/inventory/inventory.ts'
+import { isLoopback } from '../../dsl/text/address.ts'
 import { etcdctlAccess } from '../backup/etcdctl-access.ts'
 import { savingFunctions } from '../backup/saving-script.ts'
 import { ActionError } from '../common/failure.ts'
@@ -63,9 +64,12 @@ async function save(
   { from, to }: Route,
   file: string,
 ): Promise<boolean> {
+  const address = layout.clientAddress ?? layout.address
+  // On another machine, that address would lead to another etcd.
+  if (isLoopback(address) && from.address !== to.address) return false
   const access = await etcdctlAccess(from, cluster, layout).catch(() => undefined)
   if (!access) return false
-  const words = [binDir, clientUrl(layout), layout.address, String(layout.clientPort), file, ...access.flags]
+  const words = [binDir, clientUrl(layout), address, String(layout.clientPort), file, ...access.flags]
   const saved = to.exec({
     argv: ['sh', '-c', saveScript, 'database', ...words],
     stdin: `${access.login}\n`,

@@ -8,23 +8,31 @@ import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failur
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { refuseStaticPod } from '../etcd/managers/static-pod.ts'
 import { acknowledgeUnreachable } from '../etcd/guard/acknowledge.ts'
+import { canRestore } from './can-restore.ts'
+import { fieldsOf } from './survey-view.ts'
 import { restoreToken } from './restore-script.ts'
 
 export const recoverPlan = defineAction({
   name: 'recover.plan',
   title: 'choose the hosts of the restored cluster',
-  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Changes nothing.',
+  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Also refuses if a restore would fail on a host: for its programs, their version, its user, its directories, or the room for the named data. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     acknowledgeUnreachable,
+    snapshotHost: z.string().default('').describe('The host of the snapshot to restore, if that is known'),
+    snapshotPath: z.string().default('').describe('Path of that snapshot'),
+    survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
   }),
   output: z.strictObject({
     seats: z
       .array(
         z.strictObject({
           member: z.string().describe('The member'),
+          former: z
+            .string()
+            .describe('Its name in the inventory. A static pod on another host is named after that host'),
           host: z.string().describe('The host to run it on'),
           from: z.string().describe('Its host in the inventory'),
           model: z
@@ -35,13 +43,25 @@ export const recoverPlan = defineAction({
       )
       .describe('The members that get a host'),
     hosts: z.array(z.string()).describe('The hosts of these members'),
+    newPrograms: z
+      .array(z.string())
+      .describe('Spares among them that must first get the version of their model'),
     left: z.array(z.string()).describe('Members that get no host, to be added again later'),
     initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
     token: z.string().describe('The initial cluster token, unique to this run'),
     at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
   }),
   example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
-  run: async ({ cluster: name, acknowledgeUnreachable: acknowledged }, context) => {
+  // Tests of runbooks may leave these outputs out.
+  complete: ({ seats, ...given }) => ({
+    newPrograms: [],
+    ...given,
+    ...(Array.isArray(seats) && {
+      seats: seats.map(fieldsOf).map((seat) => ({ former: seat['member'] ?? '', ...seat })),
+    }),
+  }),
+  timeoutMs: 10 * 60_000,
+  run: async ({ cluster: name, acknowledgeUnreachable: acknowledged, ...source }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const silent = await Promise.all(
       hostsOf(cluster).map(async (host) => {
@@ -65,20 +85,30 @@ export const recoverPlan = defineAction({
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
+    const answering = hostsOf(cluster).filter((host) => !unreachable.includes(host))
+    const { answer, newPrograms } = await canRestore(context, cluster, { seats, answering, ...source })
+    if (answer.is !== 'yes') throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`)
     const peers = seats.map(({ member, host }) => [member, peerUrl(layoutOn(cluster, host))] as const)
     return {
       seats,
       left,
+      newPrograms,
       hosts: seats.map(({ host }) => host),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
-      at: Object.fromEntries(seats.map(({ member, host }) => [member, host])),
+      at: Object.fromEntries(
+        seats.flatMap(({ former, member, host }) => [
+          [former, ''],
+          [member, host],
+        ]),
+      ),
     }
   },
 })
 
 interface Seat {
   readonly member: string
+  readonly former: string
   readonly host: string
   readonly from: string
   readonly model: string
@@ -87,11 +117,14 @@ interface Seat {
 
 /** Gives each member its own host if that answers, else a spare that answers. Pure. */
 export function seatsFor(
-  cluster: Pick<Cluster, 'members' | 'spares'>,
+  cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
   unreachable: readonly string[],
 ): { readonly seats: Seat[]; readonly left: string[] } {
   const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
   const spares = cluster.spares.filter((host) => !unreachable.includes(host))
+  // kubeadm names each member after its node, and a member with the name of a lost node would keep that node out.
+  const isNamedAfterHost = (host: string): boolean =>
+    cluster.etcd?.[host]?.service.manager === 'static-pod' && !Object.hasOwn(cluster.members, host)
   const seats: Seat[] = []
   const left: string[] = []
   for (const [member, from] of Object.entries(cluster.members)) {
@@ -99,7 +132,8 @@ export function seatsFor(
     if (host === undefined) left.push(member)
     else
       seats.push({
-        member,
+        member: host !== from && isNamedAfterHost(host) ? host : member,
+        former: member,
         host,
         from,
         model: host === from ? host : (answering ?? host),

@@ -43,8 +43,6 @@ export const quorumCheck = defineAction({
   },
 })
 
-export { quorumLost }
-
 function whyLost(answering: readonly string[], silent: readonly string[]): string {
   const leaderless = answering.length === 0 ? '' : ` Without a leader: ${answering.join(', ')}.`
   return `${quorumLost}${leaderless} Without an answer: ${silent.join(', ') || 'none'}.`

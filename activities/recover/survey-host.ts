@@ -1,15 +1,17 @@
 import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
-import { dataDirectories, type DataDirectory } from '../host/files/data-directories.ts'
+import { dataDirectories, type DataDirectory, hasData } from '../host/files/data-directories.ts'
 import { walEnd } from '../host/files/wal-end.ts'
 import { certificateExpiries } from '../etcd/config/certificates.ts'
 import { whyLogElsewhere } from '../etcd/config/log-place.ts'
 import { readSettings } from '../etcd/config/settings-on-host.ts'
 import { ifAnswered } from '../etcd/client/errors.ts'
-import { isHostFailure } from '../common/failure.ts'
+import { attempt, isHostFailure } from '../common/failure.ts'
 import { hostFacts } from '../host/look/facts.ts'
 import { layoutOn, memberOn } from '../common/look-up.ts'
 import { serviceState } from '../etcd/managers/manager.ts'
+import { hasFailed, type LastStart } from '../etcd/managers/exit-cause.ts'
+import { readLastStart } from '../etcd/managers/last-start.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { ownerOnHost } from '../host/look/owner.ts'
 import { readDatabase } from './read-database.ts'
@@ -63,6 +65,8 @@ function blankView(cluster: Cluster, host: string): HostView {
     dbSizeBytes: 0,
     etcdVersion: '',
     aside: [],
+    lastEnd: 'unknown',
+    failure: '',
     certificatesEnded: [],
   }
 }
@@ -75,24 +79,30 @@ async function lookOnHost(
 ): Promise<Partial<HostView>> {
   const host = context.host(name)
   const layout = layoutOn(cluster, name)
-  const { inPlace, aside } = await dataDirectories(host, layout)
-  const [service, facts, owner, settings] = await Promise.all([
+  const directories = await dataDirectories(host, layout)
+  const { inPlace, aside } = directories
+  const data = hasData(directories, name)
+  const [service, facts, owner, settings, lastStart] = await Promise.all([
     serviceState(host, layout).catch(() => 'unknown' as const),
-    hostFacts(host, layout),
-    ownerOnHost(host, layout),
+    attempt(() => hostFacts(host, layout)),
+    attempt(() => ownerOnHost(host, layout)),
     readSettings(host, layout).catch(() => undefined),
+    data.is === 'yes' && !answers ? readLastStart(host, layout.service) : undefined,
   ])
+  const known = 'value' in facts ? facts.value : undefined
   const seen = {
     reachable: true,
     service,
-    etcdVersion: facts.etcd ?? '',
+    etcdVersion: known?.etcd ?? '',
     aside: aside.map(({ path }) => path),
-    data: inPlace && !inPlace.empty ? ('there' as const) : ('none' as const),
+    data: dataStates[data.is],
     open: inPlace?.open === 'yes',
-    owner,
+    owner: 'value' in owner ? owner.value : '',
     certificatesEnded: settings === undefined ? [] : await expiredOn(host, layout, settings),
+    ...(lastStart && judgeLastEnd(lastStart, known?.freeBytes)),
   }
-  if (!inPlace || inPlace.empty) return seen
+  if (data.is === 'unknown') return { ...seen, why: data.why }
+  if (!inPlace || data.is === 'no') return seen
   if (answers) return { ...seen, why: `etcd runs on ${name}.` }
   const ids = inPlace.identity ?? { memberId: '', clusterId: '' }
   const whyNot =
@@ -100,16 +110,32 @@ async function lookOnHost(
     (await whyLogElsewhere(host, layout, settings)) ||
     (inPlace.identity ? '' : `${inPlace.path} on ${name} has no readable write-ahead log.`)
   if (whyNot !== '') return { ...seen, ...ids, why: whyNot }
-  try {
-    const [end, db] = [
-      await walEnd(host, inPlace.log, context.signal),
-      await readDatabase({ host, layout, path: inPlace.path }),
-    ]
-    return { ...seen, ...ids, ...end, ...db, readable: true }
-  } catch (error) {
-    if (!isHostFailure(error)) throw error
-    return { ...seen, ...ids, why: error.message }
+  const end = await attempt(() => walEnd(host, inPlace.log, context.signal))
+  if ('why' in end) return { ...seen, ...ids, why: end.why }
+  const db = await attempt(() => readDatabase({ host, layout, path: inPlace.path }))
+  return { ...seen, ...ids, ...end.value, ...('why' in db ? db : { ...db.value, readable: true }) }
+}
+
+const dataStates = { yes: 'there', no: 'none', unknown: 'unknown' } as const
+
+/** etcd needs room for two segments of its log. */
+const roomForStart = 128 * 1024 * 1024
+
+/** Judges by etcd's log whether another start can work. `freeBytes` is the present space on the disk, if known. Pure. */
+export function judgeLastEnd(last: LastStart, freeBytes = 0): Pick<HostView, 'lastEnd' | 'failure'> {
+  const { cause, remedy, repeated, text: failure } = last
+  if (cause === 'stopped') return { lastEnd: 'stopped', failure: '' }
+  if (['damagedLog', 'damagedDatabase', 'missingSnapshot'].includes(cause))
+    return { lastEnd: 'damaged', failure }
+  if (hasFailed(last)) {
+    if (remedy === 'repair' || (remedy === 'room' && freeBytes < roomForStart))
+      return { lastEnd: 'repair', failure }
+    // These two ended a start without data, and the host has data now.
+    const isOver = cause === 'alreadyBootstrapped' || cause === 'unmatchedMembership'
+    if ((remedy === 'replace' && !isOver) || (remedy === 'unknown' && repeated))
+      return { lastEnd: 'failed', failure }
   }
+  return { lastEnd: 'unknown', failure: '' }
 }
 
 async function expiredOn(

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { noBackup } from '../backup/view.ts'
+import { judgeLog } from '../etcd/managers/exit-cause.ts'
 import { seatsFor } from './plan.ts'
+import { judgeLastEnd } from './survey-host.ts'
 import { judgeSurvey } from './survey-judge.ts'
 import type { HostView, Survey } from './survey-view.ts'
 
@@ -32,6 +34,8 @@ const host = (name: string, over: Partial<HostView> = {}): HostView => ({
     dbSizeBytes: 1,
     etcdVersion: '3.6.16',
     aside: [],
+    lastEnd: 'stopped',
+    failure: '',
     certificatesEnded: [],
     ...over,
   },
@@ -59,11 +63,19 @@ const backup = {
   takenAt: '2026-01-01T00:00:00Z',
 }
 
-function judged(hosts: readonly HostView[], over: { backup?: typeof backup; lost?: boolean } = {}): Survey {
+interface Circumstances {
+  readonly backup?: typeof backup
+  readonly lost?: boolean
+  readonly majorityRunsUnread?: boolean
+}
+
+function judged(hosts: readonly HostView[], over: Circumstances = {}): Survey {
   const newestBackup = over.backup ?? noBackup
-  const { lost = true } = over
+  const { lost = true, majorityRunsUnread = false } = over
   return judgeSurvey({
     lost,
+    majorityRunsUnread,
+    verdict: lost ? 'yes' : 'no',
     why: lost ? 'Nobody leads.' : 'm-a leads.',
     hosts,
     newestBackup,
@@ -83,9 +95,9 @@ test('with one of three members left, the possible loss of the others is reporte
   const seen = judged([host('a'), gone('b'), gone('c')], { backup })
   expect(seen).toMatchObject({ recommend: 'survivor', knownRevision: 50, unreachable: ['b', 'c'] })
   expect(seen.survivor).toMatchObject({ possible: true, host: 'a', revision: 50 })
-  expect(seen.survivor.loses).toMatch(/Any writes that only b and c acknowledged/)
+  expect(seen.survivor.loses).toMatch(/Their number is unknown\. The data of b and c cannot be read/)
   expect(seen.snapshot.loses).toMatch(
-    /after revision 40, taken at 2026-01-01T00:00:00Z: 10 revisions up to .* \(50\)/,
+    /after revision 40, taken at 2026-01-01T00:00:00Z\. Their number is unknown, at least 10 revisions up to the highest known one \(50\)/,
   )
 })
 
@@ -120,7 +132,7 @@ test('the missing log entries of the best survivor are counted', () => {
     gone('e'),
   ])
   expect(seen.survivor.loses).toMatch(
-    /The last 110 entries of the log: it ends at index 90, and another log at 200/,
+    /after index 90 of term 3.*at least 110 entries of another log \(up to index 200\)/,
   )
 })
 
@@ -136,17 +148,24 @@ test('a member without a leader is a survivor, and better than an older backup',
 })
 
 test('unreadable data is reported as a possible further loss', () => {
-  const broken = host('b', { readable: false, revision: 0, why: 'The database in /d on b cannot be read.' })
-  const seen = judged([broken, gone('c'), host('d', { data: 'none', revision: 0 })], { backup })
+  const broken = host('b', {
+    readable: false,
+    revision: 0,
+    index: 0,
+    why: 'The database in /d on b cannot be read.',
+  })
+  const seen = judged([broken, gone('c'), host('d', { data: 'none', revision: 0, index: 0 })], { backup })
   expect(seen.unread).toEqual(['b', 'c'])
-  expect(seen.snapshot.loses).toMatch(/ The data of b and c cannot be read, so it may be more\.$/)
+  expect(seen.snapshot.loses).toMatch(
+    / The data of b and c cannot be read, and that of d is gone, so nobody can know/,
+  )
 })
 
 test('the loss with a backup of another cluster is unknown', () => {
   const other = { ...backup, clusterId: 'former' }
   const { snapshot } = judged([host('a'), gone('b'), gone('c')], { backup: other })
   expect(snapshot.loses).toMatch(
-    /the backup belongs to cluster former and the data directories to c, so the number of lost revisions is unknown/,
+    /Their number is unknown\. The backup belongs to cluster former, and the data directories to c/,
   )
 })
 
@@ -159,6 +178,8 @@ test('without any data, the newest manifest shows the loss and why its backup is
   const foreign = { ...cut, path: '/b/z.db', state: 'unread' as const, clusterId: 'other', revision: 999 }
   const { knownRevision, snapshot } = judgeSurvey({
     lost: true,
+    verdict: 'yes',
+    majorityRunsUnread: false,
     why: 'Nobody leads.',
     hosts: empty,
     newestBackup: backup,
@@ -167,7 +188,9 @@ test('without any data, the newest manifest shows the loss and why its backup is
     backups: [broken, { ...foreign, takenAt: '2026-01-01T12:00:00Z' }, backup],
   })
   expect(knownRevision).toBe(90)
-  expect(snapshot.loses).toMatch(/^Everything written after revision 40, .*: 50 revisions up to .* \(90\)/)
+  expect(snapshot.loses).toMatch(
+    /^The writes after revision 40, .* unknown, at least 50 revisions up to the highest known one \(90\)/,
+  )
   expect(snapshot.loses).toMatch(
     /\/b\/y\.db on h4, taken at .* with revision 90, cannot be used: there is no/,
   )
@@ -210,4 +233,120 @@ test.each([
     host(name, { certificatesEnded: ended.includes(name) ? ['/pki/peer.crt'] : [] }),
   )
   expect(judged(hosts).mendFirst).toMatch(mendFirst)
+})
+
+const wiped = (name: string) =>
+  host(name, { data: 'none', readable: false, clusterId: '', term: 0, index: 0, revision: 0 })
+const silent = (name: string) =>
+  host(name, { open: true, readable: false, term: 0, index: 0, revision: 0, lastEnd: 'unknown' })
+const answering = (name: string, over: Partial<HostView> = {}) =>
+  host(name, { answers: true, open: true, readable: false, ...over })
+const failing = (name: string, lastEnd: HostView['lastEnd']) =>
+  host(name, { lastEnd, failure: 'It said no.' })
+
+test.each<[string, readonly HostView[], RegExp, RegExp]>([
+  ['all data is gone', ['a', 'b', 'c'].map(wiped), /No data/, /unknown\. The data of a and b and c is gone/],
+  [
+    'the others are wiped',
+    [host('a'), wiped('b'), wiped('c')],
+    /unknown\. .* is gone/,
+    /unknown, at least 10/,
+  ],
+  [
+    'two of three logs are read',
+    [host('a'), host('b'), gone('c')],
+    /There are none\.$/,
+    /These are 10 revisions/,
+  ],
+  [
+    'the members were killed',
+    ['a', 'b', 'c'].map((name) => host(name, { lastEnd: 'unknown' })),
+    /There are none\.$/,
+    /unknown, at least 10 .* later writes than the databases/,
+  ],
+  [
+    'the end of the log may not be committed',
+    ['a', 'b', 'c'].map((name) => host(name, { commit: 98 })),
+    /unknown\. The last 2 entries/,
+    /unknown, at least 10/,
+  ],
+])('the loss if %s', (_what, hosts, survivor, snapshot) => {
+  const seen = judged(hosts, { backup })
+  expect(seen.survivor.loses).toMatch(survivor)
+  expect(seen.snapshot.loses).toMatch(snapshot)
+})
+
+test.each<[string, readonly HostView[], Circumstances, Survey['recommend'], RegExp]>([
+  [
+    'all run and none tells its state',
+    ['a', 'b', 'c'].map(silent),
+    { majorityRunsUnread: true },
+    'survivor',
+    /may be the newest/,
+  ],
+  [
+    'a majority runs, and its data is unknown',
+    ['a', 'b', 'c'].map(gone),
+    { majorityRunsUnread: true },
+    'none',
+    /Stop etcd there/,
+  ],
+  [
+    'the last one waits for a quorum',
+    [silent('a'), gone('b'), gone('c')],
+    {},
+    'survivor',
+    /may be the newest/,
+  ],
+  ['one waits and one is stopped', [silent('a'), host('b'), gone('c')], {}, 'start', /way=survivor/],
+  [
+    'two are damaged',
+    [answering('a'), failing('b', 'damaged'), failing('c', 'damaged')],
+    {},
+    'survivor',
+    /fail again\. On b: It said no\..*way=survivor/,
+  ],
+  ['all are damaged', ['a', 'b', 'c'].map((name) => failing(name, 'damaged')), {}, 'snapshot', /fail again/],
+  [
+    'two crash at each start',
+    [failing('a', 'failed'), failing('b', 'failed'), host('c')],
+    {},
+    'survivor',
+    /The data of c /,
+  ],
+  [
+    'two need a repair',
+    [host('a'), failing('b', 'repair'), failing('c', 'repair')],
+    {},
+    'none',
+    /repair that, then .*way=start/,
+  ],
+  ['all answer without a leader', ['a', 'b', 'c'].map((name) => answering(name)), {}, 'none', /peer ports/],
+])('the recommendation if %s', (_what, hosts, over, recommend, because) => {
+  expect(judged(hosts, { backup, ...over })).toMatchObject({
+    recommend,
+    because: expect.stringMatching(because),
+  })
+})
+
+test.each<[string, readonly HostView[], RegExp]>([
+  ['serve', [answering('b'), answering('c')], /Replace m-a with etcd-replace-member\.$/],
+  ['are stopped', [host('b'), host('c')], /stop etcd on a, and run etcd-recover again\.$/],
+])('a member leads a cluster of its own, and the others %s', (_what, others, instead) => {
+  expect(judged([answering('a', { clusterId: 'x' }), ...others], { lost: false }).instead).toMatch(instead)
+})
+
+const fatal = (error: string) => `{"level":"fatal","msg":"discovery failed","error":"${error}"}`
+
+test.each<[string, number | undefined, HostView['lastEnd']]>([
+  ['', undefined, 'unknown'],
+  [fatal('walpb: crc mismatch'), undefined, 'damaged'],
+  [fatal('open db: permission denied'), undefined, 'repair'],
+  [fatal('no space left on device'), 1000, 'repair'],
+  [fatal('no space left on device'), undefined, 'repair'],
+  [fatal('no space left on device'), 2 ** 30, 'unknown'],
+  [fatal('never seen before'), undefined, 'unknown'],
+  [`${fatal('never seen before')}\n${fatal('never seen before')}`, undefined, 'failed'],
+])('the last end by the log %s, with %s bytes free', (log, freeBytes, lastEnd) => {
+  expect(judgeLastEnd(judgeLog(log), freeBytes).lastEnd).toBe(lastEnd)
 })

@@ -1,10 +1,15 @@
 import type { BackupView } from '../backup/view.ts'
-import { quorumOf } from '../etcd/look/assess.ts'
+import { quorumOf } from '../etcd/look/serving.ts'
+import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
+import { adviceWhileServing, isStartable, recommended, runs } from './recommend.ts'
 import type { Choice, HostView, Survey } from './survey-view.ts'
 
 interface Found {
   readonly lost: boolean
+  readonly verdict: Survey['verdict']
   readonly why: string
+  /** etcd runs on a majority of the hosts without telling its state. */
+  readonly majorityRunsUnread: boolean
   readonly hosts: readonly HostView[]
   readonly backups: readonly BackupView[]
   readonly newestBackup: BackupView
@@ -24,20 +29,32 @@ export function judgeSurvey(found: Found): Survey {
     ),
   )
   const knownIndex = Math.max(0, ...own.map(({ index }) => index))
-  const known = { revision: knownRevision, index: knownIndex, clusterId }
+  const unknowns = {
+    whyRevisionUnknown: whyRevisionUnknown(found.hosts, clusterId),
+    whyIndexUnknown: whyIndexUnknown(found.hosts, clusterId),
+  }
+  const known = { revision: knownRevision, index: knownIndex, clusterId, ...unknowns }
+  const members = own.filter(({ member }) => member !== '')
   // A member that runs without a leader counts as well. Its data is read after it is stopped.
-  const usable = own.filter(({ readable, answers, member }) => (readable || answers) && member !== '')
+  const usable = members.filter((host) => (host.readable || runs(host)) && host.lastEnd !== 'damaged')
   const survivor = survivorChoice(found, usable, known)
   const snapshot = snapshotChoice(found, known)
-  const { recommend, because } = recommended({ ...found, usable, survivor, snapshot })
+  const advice = recommended({ ...found, own: members, survivor, snapshot })
+  const expired = certificateAdvice(found.hosts)
+  const { recommend } = advice
+  const because = advice.mendFirst !== '' && expired !== '' ? expired : advice.because
   const hosts = [...found.hosts]
   return {
     lost: found.lost,
+    verdict: found.verdict,
     why: found.why,
+    instead: found.verdict === 'no' ? adviceWhileServing(hosts, clusterId) : '',
     hosts,
     clusterId,
     knownRevision,
     knownIndex,
+    ...unknowns,
+    startable: members.filter(isStartable).map(({ host }) => host),
     owner: mostCommon(hosts.map(({ owner }) => owner).filter(Boolean)),
     byHost: Object.fromEntries(hosts.map((host) => [host.host, host])),
     unreachable: hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
@@ -48,7 +65,7 @@ export function judgeSurvey(found: Found): Survey {
     rejected: rejectedBefore(found.newestBackup, found.backups),
     survivor,
     snapshot,
-    mendFirst: certificateAdvice(hosts),
+    mendFirst: expired || advice.mendFirst,
     recommend,
     because,
     unknown: [...found.unknown],
@@ -70,16 +87,17 @@ export function expiredCertificates(hosts: readonly { readonly host: string }[])
   return `The certificates of ${hosts.map(({ host }) => host).join(', ')} have expired, so the members cannot talk to each other. Their data is intact, and nothing has to be restored: replace the certificates with etcd-renew-certificates.`
 }
 
-/** Returns the cluster ID of most data directories, or of the last backup if no data directory is left. */
+/** Returns the cluster ID of most data directories. The last backup decides a tie, or alone if no data is left. */
 export function clusterIdOf(hosts: readonly HostView[], backups: readonly BackupView[]): string {
   const ids = hosts.map((host) => host.clusterId).filter(Boolean)
-  return ids.length > 0 ? mostCommon(ids) : (byAge(backups)[0]?.clusterId ?? '')
+  const last = byAge(backups)[0]?.clusterId ?? ''
+  return mostCommon(ids.toSorted((a, b) => Number(b === last) - Number(a === last))) || last
 }
 
 const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
   backups.toSorted((a, b) => (a.takenAt < b.takenAt ? 1 : -1))
 
-interface Known {
+interface Known extends Pick<Survey, 'whyRevisionUnknown' | 'whyIndexUnknown'> {
   readonly revision: number
   readonly index: number
   readonly clusterId: string
@@ -91,45 +109,48 @@ export function byAdvance(a: HostView, b: HostView): number {
 }
 
 function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Known): Choice {
-  const [best] = usable.toSorted(byAdvance)
+  const hasFailed = ({ lastEnd }: HostView): number => Number(lastEnd === 'failed')
+  const [best] = usable.toSorted((a, b) => hasFailed(a) - hasFailed(b) || byAdvance(a, b))
   if (!best) {
-    const reasons = hosts.filter(({ why }) => why !== '').map(({ why }) => why)
-    return { ...none, loses: ['No data directory can be used.', ...reasons].join(' ') }
+    const reasons = hosts.map(({ host, why, failure }) => (failure === '' ? why : `On ${host}: ${failure}`))
+    return { ...none, loses: ['No data directory can be used.', ...reasons].filter(Boolean).join(' ') }
   }
-  const unseen = hosts.filter((host) => host.member !== '' && host.data === 'unknown').map(({ host }) => host)
-  const behind = known.index - best.index
-  const loses = [
-    behind === 0
-      ? `Nothing that another data directory has: its log ends at index ${best.index} of term ${best.term}, and no other log is ahead.`
-      : `The last ${behind} entries of the log: it ends at index ${best.index}, and another log at ${known.index}.`,
-    unseen.length === 0
-      ? ''
-      : `Any writes that only ${unseen.join(' and ')} acknowledged: ${unseen.length === 1 ? 'that host' : 'these hosts'} cannot be read.`,
-  ]
-  const { host, path, revision } = best
-  return { possible: true, host, path, revision, at: '', loses: loses.filter(Boolean).join(' ') }
+  const { host, path, revision, index, term, commit } = best
+  const chosen = { possible: true, host, path, revision, at: '' }
+  if (index === 0) {
+    const why = known.whyIndexUnknown || `The log on ${host} can be read only once etcd is stopped there.`
+    return { ...chosen, loses: lossText(lossOf(0, why), '') }
+  }
+  const unsure =
+    commit > 0 && commit < index
+      ? `The last ${index - commit} entries of that log were not known to be committed, so etcd drops them.`
+      : ''
+  const why = [known.whyIndexUnknown, unsure].filter(Boolean).join(' ')
+  const loss = lossText(
+    lossOf(known.index - index, why),
+    `entries of another log (up to index ${known.index})`,
+  )
+  return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
-function snapshotChoice({ newestBackup: newest, hosts, backups }: Found, known: Known): Choice {
+function snapshotChoice({ newestBackup: newest, backups }: Found, known: Known): Choice {
   const rejected = rejectedBefore(newest, backups)
   if (newest.path === '') return { ...none, loses: ['No sound backup was found.', ...rejected].join(' ') }
   const { host, path, revision, takenAt } = newest
-  const since = `Everything written after revision ${revision}, taken at ${takenAt}`
-  const loses =
-    newest.clusterId !== known.clusterId && known.clusterId !== ''
-      ? `${since}; the backup belongs to cluster ${newest.clusterId} and the data directories to ${known.clusterId}, so the number of lost revisions is unknown.`
-      : `${since}: ${Math.max(0, known.revision - revision)} revisions up to the highest known one (${known.revision}).`
-  const unread = unreadOf(hosts)
-  const more =
-    unread.length === 0 ? '' : ` The data of ${unread.join(' and ')} cannot be read, so it may be more.`
-  return {
-    possible: true,
-    host,
-    path,
-    revision,
-    at: takenAt,
-    loses: [`${loses}${more}`, ...rejected].join(' '),
-  }
+  const since = `The writes after revision ${revision}, taken at ${takenAt}`
+  const loss =
+    newest.clusterId === known.clusterId
+      ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
+      : lossOf(
+          0,
+          `The backup belongs to cluster ${newest.clusterId}, and the data directories to ${known.clusterId}.`,
+        )
+  const loses = [
+    `${since}.`,
+    lossText(loss, `revisions up to the highest known one (${known.revision})`),
+    ...rejected,
+  ].join(' ')
+  return { possible: true, host, path, revision, at: takenAt, loses }
 }
 
 /** Returns for each later backup why it cannot be used. */
@@ -151,50 +172,6 @@ function unreadOf(hosts: readonly HostView[]): string[] {
 
 const none: Choice = { possible: false, host: '', path: '', revision: 0, at: '', loses: '' }
 
-interface Judging extends Found {
-  /** The hosts whose data can be used. */
-  readonly usable: readonly HostView[]
-  readonly survivor: Choice
-  readonly snapshot: Choice
-}
-
-function recommended({
-  lost,
-  why,
-  hosts,
-  usable,
-  survivor,
-  snapshot,
-}: Judging): Pick<Survey, 'recommend' | 'because'> {
-  if (!lost) return { recommend: 'none', because: `The quorum is not lost: ${why}` }
-  const members = hosts.filter(({ member }) => member !== '')
-  const quorum = quorumOf(members.length)
-  if (usable.length >= quorum) {
-    return {
-      recommend: 'start',
-      because: `${usable.map(({ host }) => host).join(', ')} have their data, and ${quorum} of ${members.length} members make a quorum: start etcd there, and nothing is lost. Recover only if that fails.`,
-    }
-  }
-  if (survivor.possible && (!snapshot.possible || survivor.revision >= snapshot.revision)) {
-    return {
-      recommend: 'survivor',
-      because: `The data of ${survivor.host} is at revision ${survivor.revision} or later${snapshot.possible ? `, the newest sound backup at ${snapshot.revision}` : ', and there is no sound backup'}.`,
-    }
-  }
-  if (snapshot.possible) {
-    return {
-      recommend: 'snapshot',
-      because: survivor.possible
-        ? `The backup is at revision ${snapshot.revision}, and the best data directory only at ${survivor.revision}.`
-        : 'No data directory can be used, and a sound backup is there.',
-    }
-  }
-  return {
-    recommend: 'none',
-    because: 'Neither a data directory that can be used nor a sound backup was found.',
-  }
-}
-
 function mostCommon(values: readonly string[]): string {
   const count = (value: string): number => values.filter((other) => other === value).length
   return values.toSorted((a, b) => count(b) - count(a))[0] ?? ''
@@ -214,10 +191,22 @@ function summaryOf({ why, hosts, differ, survivor, snapshot, recommend, because,
   ].join('\n')
 }
 
-function hostLine({ host, member, reachable, service, data, term, index, revision, why }: HostView): string {
+function hostLine({
+  host,
+  member,
+  reachable,
+  service,
+  data,
+  term,
+  index,
+  revision,
+  why,
+  lastEnd,
+}: HostView): string {
   const facts = [
     reachable ? `etcd ${service}` : 'not reachable',
     data === 'none' ? 'no data' : '',
+    lastEnd === 'damaged' ? 'damaged data' : '',
     index > 0 ? `log ends at index ${index} of term ${term}` : '',
     revision > 0 ? `revision ${revision}` : '',
     why.replace(/\.$/, ''),

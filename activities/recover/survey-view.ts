@@ -1,4 +1,7 @@
 import { z } from 'zod'
+import type { Json } from '../../dsl/program/program.ts'
+import { recordOf } from '../../dsl/text/json.ts'
+import { yesNoUnknown } from '../etcd/look/inspection.ts'
 import { backupView } from '../backup/view.ts'
 
 const text = z.string()
@@ -30,6 +33,12 @@ export const hostView = z.strictObject({
   dbSizeBytes: whole.describe('Size of its database'),
   etcdVersion: text.describe('Version of the installed etcd'),
   aside: z.array(text).describe('Data directories that were set aside on it'),
+  lastEnd: z
+    .enum(['stopped', 'damaged', 'failed', 'repair', 'unknown'])
+    .describe(
+      'How its etcd ended last, by its log. "damaged": its data cannot be opened. "failed": another start would fail again. "repair": host or settings are at fault. "unknown": nothing speaks against a start',
+    ),
+  failure: text.describe('Why its etcd does not start, from its log, as sentences; "" if nothing says so'),
   certificatesEnded: z.array(text).describe('Paths of the expired certificates of its etcd'),
 })
 
@@ -40,7 +49,7 @@ export const choice = z.strictObject({
   revision: whole.describe('Its revision; a survivor may have later ones in its log'),
   at: text.describe('Time of the snapshot in UTC; "" for a survivor'),
   loses: text.describe(
-    'The data that would be lost, or the reason why this way is not possible, as sentences',
+    'The data that would be lost, or why that is unknown, or the reason why this way is not possible, as sentences',
   ),
 })
 
@@ -53,7 +62,11 @@ export const lost = z
 /** The output of `recover.survey`. */
 export const survey = z.strictObject({
   lost,
+  verdict: yesNoUnknown.describe(
+    'Whether the quorum is lost. `lost` is also true if this is unknown only because of hosts that nobody hears from',
+  ),
   why: text.describe('The reason, as a sentence'),
+  instead: text.describe('What to do if the quorum is not lost, as sentences; "" otherwise'),
   hosts: z.array(hostView).describe('Every host of the cluster, members first'),
   byHost: z.record(text, hostView).describe('The same hosts by name'),
   owner: text.describe('USER:GROUP that must own the data on most hosts; "" if unknown'),
@@ -69,6 +82,13 @@ export const survey = z.strictObject({
   ),
   knownRevision: whole.describe('The highest revision in any database, running member or backup'),
   knownIndex: whole.describe('The highest raft index in any log of that cluster'),
+  whyRevisionUnknown: text.describe(
+    'Why clients may have written above `knownRevision`, as a sentence; "" if it is proven to be the last revision',
+  ),
+  whyIndexUnknown: text.describe(
+    'Why entries above `knownIndex` may have been acknowledged, as a sentence; "" if it is proven that none was',
+  ),
+  startable: z.array(text).describe('Hosts of members whose stopped etcd has its data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
   newestBackup: backupView.describe('The newest sound backup; its path is "" if there is none'),
   rejected: z.array(text).describe('Why each later backup cannot be used, one sentence each'),
@@ -84,6 +104,31 @@ export const survey = z.strictObject({
   unknown: z.array(text).describe('The checks that failed, with the reason, one sentence each'),
   summary: text.describe('A summary for the person who decides, in lines'),
 })
+
+export const useWorkingCluster = 'Use a runbook for a working cluster, such as etcd-replace-member.'
+
+type Fields = Readonly<Record<string, Json>>
+
+/** Returns the fields of an object in a test's answer, or none. */
+export const fieldsOf = (value: Json | undefined): Fields => recordOf(value) as Fields
+
+/** Adds the outputs that tests of runbooks may leave out. */
+export function completeSurvey(given: Fields): Json {
+  const hosts = (Array.isArray(given['hosts']) ? given['hosts'] : []).map(fieldsOf)
+  const startable = hosts.filter(
+    (host) => host['member'] !== '' && host['readable'] === true && host['clusterId'] === given['clusterId'],
+  )
+  const works = given['lost'] === false
+  return {
+    ...{ rejected: [], differ: '', mendFirst: '', whyRevisionUnknown: '', whyIndexUnknown: '' },
+    verdict: works ? 'no' : 'yes',
+    instead: works ? useWorkingCluster : '',
+    startable: startable.map((host) => host['host'] ?? ''),
+    ...given,
+    survivor: { host: '', ...fieldsOf(given['survivor']) },
+    snapshot: { host: '', path: '', ...fieldsOf(given['snapshot']) },
+  }
+}
 
 export type HostView = z.output<typeof hostView>
 export type Choice = z.output<typeof choice>

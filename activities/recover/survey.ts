@@ -2,14 +2,12 @@ import { z } from 'zod'
 import { defineAction } from '../action/action.ts'
 import { backupViews } from '../backup/view.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
-import { sweep } from '../etcd/client/sweep.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
-import { whyNotLost } from '../etcd/guard/quorum-lost.ts'
-import { quorumLost } from './quorum-check.ts'
+import { examineQuorum } from '../etcd/guard/quorum-lost.ts'
 import { surveyHost } from './survey-host.ts'
 import { clusterIdOf, judgeSurvey } from './survey-judge.ts'
-import { survey } from './survey-view.ts'
+import { completeSurvey, survey } from './survey-view.ts'
 
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
@@ -27,16 +25,14 @@ export const recoverSurvey = defineAction({
   }),
   output: survey,
   // Tests of runbooks may leave these outputs out.
-  complete: (given) => ({ rejected: [], differ: '', mendFirst: '', ...given }),
+  complete: completeSurvey,
   example: { cluster: 'demo' },
   timeoutMs: 30 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async ({ cluster: name, verify, compare }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const [lives, hosts, kept] = await Promise.all([
-      sweep(cluster, context.cluster(name), {}, { signal: context.signal }).then((seats) =>
-        whyNotLost(context, cluster, seats),
-      ),
+    const [quorum, hosts, kept] = await Promise.all([
+      examineQuorum(context, cluster),
       Promise.all(hostsOf(cluster).map((host) => surveyHost(context, cluster, host))),
       backupViews(context, cluster, verify),
     ])
@@ -48,8 +44,10 @@ export const recoverSurvey = defineAction({
     const own = missed ? await backupViews(context, cluster, verify, clusterId) : kept
     const { backups, newest, unknown } = own.newest.path === '' ? kept : own
     return judgeSurvey({
-      lost: lives === undefined,
-      why: lives ?? quorumLost,
+      lost: quorum.recoverable,
+      verdict: quorum.lost,
+      why: quorum.why,
+      majorityRunsUnread: quorum.majorityRunsUnread,
       hosts,
       backups,
       newestBackup: newest,

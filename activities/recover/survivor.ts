@@ -92,7 +92,7 @@ export const survivorTry = defineAction({
 export const survivorForce = defineAction({
   name: 'survivor.force',
   title: "make a new cluster of one from a survivor's data",
-  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URL from the inventory and stops etcd. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
+  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URL from the inventory and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
   effect: 'destroy',
   ...shared,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
@@ -215,6 +215,10 @@ give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; } |
 throwaway_start "$data" "$name" --force-new-cluster ${'$'}{log:+--wal-dir="$log"}
 throwaway_report
 echo mended
+# The alarm would keep the member unhealthy, and no other could join. A database that is still too full raises it again.
+if ctl alarm list | grep -q NOSPACE; then
+  ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2 || fail 'the alarm NOSPACE could not be disarmed'
+fi
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
 throwaway_report
 throwaway_stop

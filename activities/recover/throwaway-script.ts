@@ -155,6 +155,8 @@ throwaway_serves() {
     if ctl --command-timeout=2s get --limit=1 --keys-only quorate-throwaway >/dev/null 2>"$mark.said"; then rm -f "$mark.said"; return; fi
     # With access control, these errors also prove that the quorum answers.
     if grep -q -e 'user name is empty' -e 'permission denied' "$mark.said"; then rm -f "$mark.said"; return; fi
+    ! grep -q 'corrupt cluster' "$mark.said" ||
+      fail "the data in $throwaway_data has the alarm CORRUPT, so etcd serves nothing from it: restore a backup from before the alarm"
     nap
   done
 }

@@ -67,7 +67,7 @@ export function widestLag(seats: readonly SeatFacts[]): number {
 
 /** Returns the host of each member: the one in `at`, or else the one in the inventory. */
 export function seatsOf(cluster: Cluster, at: Seating): Seating {
-  return { ...cluster.members, ...at }
+  return Object.fromEntries(Object.entries({ ...cluster.members, ...at }).filter(([, host]) => host !== ''))
 }
 
 async function askSeat(member: string, endpoint: EtcdEndpoint, options: CallOptions): Promise<SeatFacts> {

@@ -59,16 +59,6 @@ export function examineQuorum(
   )
 }
 
-/** Returns why the quorum may still live, as sentences, or `undefined` if the cluster may be recovered. */
-export async function whyNotLost(
-  context: ActionContext,
-  cluster: Cluster,
-  seats: readonly SeatFacts[],
-): Promise<string | undefined> {
-  const { recoverable, why } = await examineQuorum(context, cluster, seats)
-  return recoverable ? undefined : why
-}
-
 /** A member that starts or ends between two looks seems to answer its host and not Quorate. */
 async function twiceIfUnknown(
   { signal }: ActionContext,

@@ -26,7 +26,7 @@ export const inspect = defineAction({
       .record(z.string(), z.string())
       .default({})
       .describe(
-        'Hosts by member name, for members that are expected on another host than in the inventory, as during a move',
+        'Hosts by member name, for members that are expected on another host than in the inventory, as during a move. A member with the host "" has left, and a new name may then take its place',
       ),
     maxLag: z.int().min(0).default(100).describe('The largest lag of a healthy member, in log entries'),
     hash: z
@@ -70,8 +70,8 @@ export async function inspectCluster(
 ): Promise<Inspection> {
   const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
   for (const [member, host] of Object.entries(at)) {
-    hostOfMember(cluster, member)
-    layoutOn(cluster, host)
+    if (host === '' || !Object.values(at).includes('')) hostOfMember(cluster, member)
+    if (host !== '') layoutOn(cluster, host)
   }
   // Members do not answer at the same moment, so the one that answers last makes the others look behind. Repeated calls
   // use open connections and answer almost together.

@@ -1,0 +1,136 @@
+import { dirname } from 'node:path/posix'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../action/action.ts'
+import { findBackups } from '../backup/store.ts'
+import { outlookOf } from '../binary/match.ts'
+import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../common/answer.ts'
+import { attempt } from '../common/failure.ts'
+import { layoutOn, memberOn } from '../common/look-up.ts'
+import { movable } from '../dir/preconditions.ts'
+import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
+import { ownerOnHost } from '../host/look/owner.ts'
+import { hasRoom, type Need, sizeOnHost } from '../host/look/room.ts'
+import { noSnapshot, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
+import { snapshotDecryptable } from './snapshot-distribute.ts'
+import { whyTooOld } from './snapshot-verify.ts'
+import { survivorNeeds } from './survivor-preconditions.ts'
+
+interface Restore {
+  readonly seats: readonly { readonly host: string; readonly model: string }[]
+  /** All hosts of the cluster that answer. */
+  readonly answering: readonly string[]
+  readonly snapshotHost: string
+  readonly snapshotPath: string
+  readonly survivor: string
+}
+
+/** The data to restore. */
+interface Source {
+  readonly host: string
+  readonly bytes: number
+  /** The version of etcd that wrote it; "" if that is unknown. */
+  readonly version: string
+  /** What its host writes besides. */
+  readonly needs: readonly Need[]
+}
+
+/**
+ * Evaluates the preconditions of a restore's actions for all its hosts at once. The start of a run cannot: the snapshot
+ * gets its paths, and the survivor is chosen, only after the first change.
+ */
+export async function canRestore(
+  context: ActionContext,
+  cluster: Cluster,
+  restore: Restore,
+): Promise<{ readonly answer: Answer; readonly newPrograms: string[] }> {
+  const { seats, answering } = restore
+  const members = answering.filter((host) => memberOn(cluster, host) !== undefined)
+  const touched = [...new Set([...members, ...seats.map(({ host }) => host)])]
+  const [found, owner, outlooks] = await Promise.all([
+    sourceOf(context, cluster, restore),
+    anyOwner(context, cluster, answering),
+    Promise.all(
+      seats.map(({ host, model }) => outlookOf(context, { cluster: cluster.name, host, from: model })),
+    ),
+  ])
+  const source = 'is' in found ? undefined : found
+  const on = (host: string) => ({ cluster: cluster.name, host, owner })
+  const checks = [
+    ...touched.flatMap((host) => [
+      () => movable.check(on(host), context),
+      () => podKeepsDataInPlace(context.host(host), layoutOn(cluster, host)),
+    ]),
+    ...seats.flatMap(({ host }, at) => {
+      const { changes = false, version = '', answer = yes } = outlooks[at] ?? {}
+      const tooOld =
+        version === '' ? '' : whyTooOld(`The snapshot for ${host}`, version, source?.version ?? '')
+      return [
+        async () => allOf([answer, unlessProblems([tooOld || undefined])]),
+        async () => (changes || answer.is !== 'yes' ? yes : programsInstalled.check(on(host), context)),
+        async () => (owner === '' ? yes : ownerKnown.check(on(host), context)),
+      ]
+    }),
+    ...[...new Set([...seats.map(({ host }) => host), ...(source ? [source.host] : [])])].map(
+      (name) => () => roomOn(context, cluster, name, restore, source),
+    ),
+  ]
+  const answers = await Promise.all(checks.map((check) => attempt(check)))
+  return {
+    answer: allOf([
+      'is' in found ? found : yes,
+      ...answers.map((each) => ('why' in each ? unknown(each.why) : each.value)),
+    ]),
+    newPrograms: seats.filter((_, at) => outlooks[at]?.changes).map(({ host }) => host),
+  }
+}
+
+/** Returns the data to restore. An answer says whether a restore may go on without knowing it. */
+async function sourceOf(
+  context: ActionContext,
+  cluster: Cluster,
+  restore: Restore,
+): Promise<Source | Answer> {
+  const { survivor, snapshotHost: host, snapshotPath: path } = restore
+  if (survivor !== '') {
+    const remote = context.host(survivor)
+    const { copy, databaseBytes: bytes } = await survivorNeeds(remote, layoutOn(cluster, survivor))
+    return { host: survivor, bytes, version: '', needs: [copy, snapshotNeed(remote, bytes)] }
+  }
+  if (path === '') return yes
+  if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
+  const [bytes, { backups }, decryptable] = await Promise.all([
+    sizeOnHost(context.host(host), path),
+    findBackups(context, cluster.name, [{ host, directory: dirname(path) }]),
+    snapshotDecryptable.check({ cluster: cluster.name, path }, context),
+  ])
+  if (bytes === undefined) return noSnapshot(host, path)
+  if (decryptable.is !== 'yes') return decryptable
+  const version = backups.find((backup) => backup.path === path)?.manifest.storageVersion ?? ''
+  return { host, bytes, version, needs: [] }
+}
+
+/** A survivor's copy is removed before the restore begins, so the two need not fit together. */
+async function roomOn(
+  context: ActionContext,
+  cluster: Cluster,
+  name: string,
+  { seats }: Restore,
+  source: Source | undefined,
+): Promise<Answer> {
+  const host = context.host(name)
+  const bytes = source?.bytes ?? 0
+  const own = source?.host === name ? source.needs : []
+  const restoring = [
+    ...own.filter(({ asCopy }) => !asCopy),
+    snapshotNeed(host, bytes),
+    ...(seats.some((seat) => seat.host === name) ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
+  ]
+  return allOf(await Promise.all([hasRoom(host, restoring), own.length === 0 ? yes : hasRoom(host, own)]))
+}
+
+async function anyOwner(context: ActionContext, cluster: Cluster, hosts: readonly string[]): Promise<string> {
+  const owners = await Promise.all(
+    hosts.map((host) => attempt(() => ownerOnHost(context.host(host), layoutOn(cluster, host)))),
+  )
+  return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
+}

@@ -1,0 +1,110 @@
+import { quorumOf } from '../etcd/look/serving.ts'
+import { type Choice, type HostView, type Survey, useWorkingCluster } from './survey-view.ts'
+
+interface Judging {
+  readonly lost: boolean
+  readonly verdict: Survey['verdict']
+  readonly why: string
+  readonly majorityRunsUnread: boolean
+  readonly hosts: readonly HostView[]
+  /** The members with data of the cluster. */
+  readonly own: readonly HostView[]
+  readonly survivor: Choice
+  readonly snapshot: Choice
+}
+
+type Advice = Pick<Survey, 'recommend' | 'because' | 'mendFirst'>
+
+const names = (hosts: readonly HostView[]): string => hosts.map(({ host }) => host).join(', ')
+const failures = (hosts: readonly HostView[]): string =>
+  hosts.map(({ host, failure }) => `On ${host}: ${failure}`).join(' ')
+
+/** Returns true if etcd runs, or has the database open, and its log shows no failure. */
+export const runs = ({ answers, open, failure }: HostView): boolean => answers || (open && failure === '')
+
+/** Returns true for a stopped member with data, if nothing speaks against a start. */
+export const isStartable = ({ readable, failure }: HostView): boolean => readable && failure === ''
+
+/** Chooses the way to recover. It never chooses one that has failed, and loses data only if no other is left. Pure. */
+export function recommended(judging: Judging): Advice {
+  const { lost, verdict, why, hosts, own } = judging
+  if (!lost) {
+    const state = verdict === 'no' ? 'The quorum is not lost' : 'It is unknown whether the quorum is lost'
+    return { recommend: 'none', because: `${state}: ${why}`, mendFirst: '' }
+  }
+  const voters = hosts.filter(({ member }) => member !== '').length
+  const quorum = quorumOf(voters)
+  const stopped = own.filter(isStartable)
+  const able = own.filter((host) => runs(host) || stopped.includes(host))
+  if (stopped.length > 0 && able.length >= quorum) {
+    return {
+      recommend: 'start',
+      because: `${names(able)} have their data, and ${quorum} of ${voters} members make a quorum: start etcd there, and nothing is lost. If that fails, run etcd-recover with way=survivor.`,
+      mendFirst: '',
+    }
+  }
+  const answering = own.filter(({ answers }) => answers)
+  const broken = own.filter(({ lastEnd }) => lastEnd === 'repair')
+  if (answering.length >= quorum) {
+    return mend(
+      `etcd runs with its data on ${names(answering)}, which is enough for a quorum, and yet elects no leader. Nothing has to be restored: let these hosts reach each other's peer ports. If they cannot, run etcd-recover with way=survivor.`,
+    )
+  }
+  if (broken.length > 0 && able.length + broken.length >= quorum) {
+    return mend(
+      `${failures(broken)} The data there is not at fault, and nothing has to be lost: repair that, then run etcd-recover with way=start. If it cannot be repaired, use way=survivor.`,
+    )
+  }
+  const failed = own.filter(({ failure }) => failure !== '')
+  const { recommend, because } = restoring(judging)
+  const noStart = failed.length === 0 ? '' : `A start would fail again. ${failures(failed)} `
+  return { recommend, because: `${noStart}${because}`, mendFirst: '' }
+}
+
+const mend = (advice: string): Advice => ({ recommend: 'none', because: advice, mendFirst: advice })
+
+function restoring({ majorityRunsUnread, own, survivor, snapshot }: Judging): Omit<Advice, 'mendFirst'> {
+  const unread = own.filter((host) => runs(host) && !host.answers)
+  if (survivor.possible && (majorityRunsUnread || unread.length > 0)) {
+    return {
+      recommend: 'survivor',
+      because: `etcd runs on ${names(unread) || 'a majority of the hosts'} without telling its state, so the data there may be the newest. way=survivor stops it, reads that data and compares it with the backups.`,
+    }
+  }
+  if (majorityRunsUnread) {
+    return {
+      recommend: 'none',
+      because:
+        'etcd runs on a majority of the hosts without telling its state, so their data may be newer than every backup. Stop etcd there, and run etcd-recover again.',
+    }
+  }
+  if (survivor.possible && (!snapshot.possible || Math.max(1, survivor.revision) >= snapshot.revision)) {
+    return {
+      recommend: 'survivor',
+      because: `The data of ${survivor.host} is at revision ${survivor.revision} or later${snapshot.possible ? `, the newest sound backup at ${snapshot.revision}` : ', and there is no sound backup'}, so way=survivor loses the least.`,
+    }
+  }
+  if (!snapshot.possible)
+    return {
+      recommend: 'none',
+      because: 'Neither a data directory that can be used nor a sound backup was found.',
+    }
+  return {
+    recommend: 'snapshot',
+    because: survivor.possible
+      ? `The backup is at revision ${snapshot.revision}, and the best data directory only at ${survivor.revision}.`
+      : 'No data directory can be used, and a sound backup is there.',
+  }
+}
+
+/** Returns what to do instead of a recovery when some member has a leader. Pure. */
+export function adviceWhileServing(hosts: readonly HostView[], clusterId: string): string {
+  const members = hosts.filter(({ member }) => member !== '')
+  const strays = members.filter((host) => host.answers && host.clusterId !== clusterId)
+  const own = members.filter((host) => host.clusterId === clusterId)
+  if (strays.length === 0) return useWorkingCluster
+  const stray = `etcd on ${names(strays)} belongs to another cluster than the data on ${names(own)}.`
+  if (own.filter(({ answers }) => answers).length >= quorumOf(members.length))
+    return `${stray} Replace ${strays.map(({ member }) => member).join(' and ')} with etcd-replace-member.`
+  return `${stray} Only that other cluster serves. Unless its data is the one to keep, stop etcd on ${names(strays)}, and run etcd-recover again.`
+}
