@@ -1,6 +1,6 @@
 import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { entryFunctions } from './place-functions.ts'
+import { placeFunctions } from './place-functions.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { containerScript } from './container.ts'
 
@@ -34,10 +34,10 @@ function ownerByManager(service: Service): readonly [script: string, word: strin
 }
 
 /**
- * `of_data` prints the owner of the database, which etcd has created, or else of a directory for it. A directory of
- * root without data tells nothing: every new file system has one.
+ * `of_data` prints the owner of the database, which etcd has created, or else of a directory for it. A mount point of
+ * root without data and without etcd's mode tells nothing: every new file system is like that.
  */
-const ownerFunctions = String.raw`${entryFunctions}
+const ownerFunctions = String.raw`${placeFunctions}
 data=$2
 found() { [ -z "$1" ] || { echo "$1"; exit 0; }; }
 names_of() { ls -ldL -- "$1" | { read -r _ _ user group _; echo "$user:$group"; }; }
@@ -46,7 +46,8 @@ of_data() {
     for path in "$data" "$data".quorate-* "$data"/.quorate-*; do
       [ -d "$path" ] && [ -e "$path$below" ] || continue
       names=$(names_of "$path$below")
-      [ "${'$'}{names%:*}" != root ] || holds_data "$path" || continue
+      [ "${'$'}{names%:*}" != root ] || holds_data "$path" || ! is_fixed "$data" ||
+        ls -ldL -- "$path" | grep -q "^drwx------" || continue
       echo "$names"
       return
     done
