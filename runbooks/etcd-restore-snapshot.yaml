@@ -189,7 +189,7 @@ steps:
 
             ${{ steps.survey.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.survey.because : '' }}
 
-            **Later writes will be lost**: ${{ vars.lost }}${{ inputs.snapshotPath == '' && steps.survey.rejected.size() > 0 ? ' ' + steps.survey.rejected.join(' ') : '' }}
+            **Later writes will be lost**: ${{ vars.lost }} ${{ inputs.snapshotPath == '' ? steps.survey.rejected.join(' ') : '' }}
 
             Every old member will be stopped and fenced, and its data kept. The restored members will run on ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') }}${{ steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ') }}.
             Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.

@@ -33,7 +33,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
     for (const host of members) await world.lab.cutOff(host, { from: ['worker'] })
     const run = await recover({ acknowledgeUnreachable: members })
     expect(await failureMessage(run)).toMatch(
-      /has not lost its quorum: etcd-1 on h1 accepts connections from h4, h5, but neither.*answers this machine/,
+      /It is unknown whether demo has lost its quorum: etcd-1 on h1 accepts connections from h4, h5, but neither.*answers this machine/,
     )
     await world.lab.heal()
     await untilSound(world, 3)

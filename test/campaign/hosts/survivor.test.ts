@@ -76,7 +76,7 @@ describeOnHosts('etcd-restore-survivor', () => {
           const question = await approve(started)
           expect(question).toContain(`from the data of ${survivor.member} on ${survivor.host}`)
           expect(question).toMatch(
-            /none that another log shows\. The data of .* cannot be read, so the loss may be greater/,
+            /an unknown number\. The data of .* cannot be read, .*none that another log shows/,
           )
           ;({ outputs } = await started.result())
         })
@@ -88,7 +88,7 @@ describeOnHosts('etcd-restore-survivor', () => {
           survivor: survivor.member,
           host: survivor.host,
           notSeen: [...dead],
-          entriesLost: 0,
+          entriesLost: -1,
           left: [],
           agree: true,
         })
