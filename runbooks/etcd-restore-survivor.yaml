@@ -225,7 +225,7 @@ steps:
           member: '${{ vars.member }}'
           from: '${{ vars.host }}'
           host: '${{ vars.host }}'
-          initialCluster: "${{ vars.member + '=' + steps.force.peerUrls[0] }}"
+          initialCluster: "${{ steps.force.peerUrls.map(url, vars.member + '=' + url).join(',') }}"
           state: existing
           settings: { force-new-cluster: '' }
       - name: '${{ vars.host }}: allow etcd to start'

@@ -1,8 +1,9 @@
 import { z } from 'zod'
-import { type Cluster, peerUrl } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { defineAction } from '../action/action.ts'
 import { refuseLogElsewhere } from '../etcd/config/logs-elsewhere.ts'
 import { initialClusterText } from '../etcd/config/member-settings.ts'
+import { peerUrlsFor } from '../etcd/config/member-urls.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
@@ -88,7 +89,12 @@ export const recoverPlan = defineAction({
     const answering = hostsOf(cluster).filter((host) => !unreachable.includes(host))
     const { answer, newPrograms } = await canRestore(context, cluster, { seats, answering, ...source })
     if (answer.is !== 'yes') throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`)
-    const peers = seats.map(({ member, host }) => [member, peerUrl(layoutOn(cluster, host))] as const)
+    const peers = await Promise.all(
+      seats.map(
+        async ({ member, host, model }) =>
+          [member, await peerUrlsFor(context, cluster, { from: model, host })] as const,
+      ),
+    )
     return {
       seats,
       left,

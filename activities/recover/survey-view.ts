@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import type { Json } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/text/json.ts'
 import { yesNoUnknown } from '../etcd/look/inspection.ts'
 import { backupView } from '../backup/view.ts'
 
@@ -110,7 +109,10 @@ export const useWorkingCluster = 'Use a runbook for a working cluster, such as e
 type Fields = Readonly<Record<string, Json>>
 
 /** Returns the fields of an object in a test's answer, or none. */
-export const fieldsOf = (value: Json | undefined): Fields => recordOf(value) as Fields
+export const fieldsOf = (value: Json | undefined): Fields => (isFields(value) ? value : {})
+
+const isFields = (value: Json | undefined): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Adds the outputs that tests of runbooks may leave out. */
 export function completeSurvey(given: Fields): Json {

@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import { aloneOn } from '../../dsl/inventory/cluster-model.ts'
-import { clientUrl, peerUrl } from '../../dsl/inventory/inventory.ts'
+import { clientUrl } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../host/files/shell-functions.ts'
 import { snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
 import { dataDirectories } from '../host/files/data-directories.ts'
+import { peerUrlsFor } from '../etcd/config/member-urls.ts'
 import { scratchOn } from '../host/files/places.ts'
 import { ownerOnHost } from '../host/look/owner.ts'
 import { entryFunctions } from '../host/look/place-functions.ts'
@@ -92,7 +93,7 @@ export const survivorTry = defineAction({
 export const survivorForce = defineAction({
   name: 'survivor.force',
   title: "make a new cluster of one from a survivor's data",
-  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URL from the inventory and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
+  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URLs from its configuration and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
   effect: 'destroy',
   ...shared,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
@@ -116,12 +117,16 @@ export const survivorForce = defineAction({
   ],
   run: async (asked, context) => {
     const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
-    const [kept, owner] = await Promise.all([
+    const [kept, owner, peers] = await Promise.all([
       scratchOn(host, layout, 'before-force', context.run),
       ownerOnHost(host, layout),
+      peerUrlsFor(context, clusterNamed(context.inventory, asked.cluster), {
+        from: asked.host,
+        host: asked.host,
+      }),
     ])
     const id = data.identity?.memberId ?? ''
-    const words = [data.path, kept, name, id, peerUrl(layout), clientUrl(layout), owner, ...log]
+    const words = [data.path, kept, name, id, peers.join(','), clientUrl(layout), owner, ...log]
     const lines = await runThrowaway(context, {
       host,
       layout,

@@ -103,6 +103,34 @@ test.each(['new', 'same'])(
   240_000,
 )
 
+test.each([
+  ['etcd-restore-snapshot', {}],
+  ['etcd-restore-survivor', { identity: 'same' }],
+])(
+  '%s keeps a second peer URL',
+  async (runbook, inputs) => {
+    const { address, peerPort } = world.lab.host('h1')
+    const own = `http://${address}:${peerPort}`
+    const urls = [own, `http://localhost:${peerPort}`]
+    const { environment } = layoutOf('h1')
+    writeFileSync(
+      environment,
+      readFileSync(environment, 'utf8').replace(
+        /^(ETCD_INITIAL_ADVERTISE_PEER_URLS)=.*$/m,
+        `$1=${urls.join(',')}`,
+      ),
+    )
+    await backUp()
+    await onEach('etcd-stop', ['h2', 'h3'])
+    await untilLeaderless(world)
+    const host = runbook === 'etcd-restore-survivor' ? { host: 'h1' } : {}
+    await (await start(runbook, { approved: true, ...host, ...inputs })).result()
+    const { listed } = await untilSound(world, 3)
+    expect(listed.find(({ name }) => name === 'etcd-1')?.peerUrls.toSorted()).toEqual(urls.toSorted())
+  },
+  240_000,
+)
+
 test('members that crash at each start are not started again', async () => {
   const database = (host: string) => join(layoutOf(host).dataDir, 'member/snap/db')
   const older = (host: string) => join(world.directory, `${host}.db`)
