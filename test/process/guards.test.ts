@@ -112,6 +112,12 @@ outputs:
   margins: '\${{ [steps.before.margin, steps.after.margin] }}'
   problems: '\${{ steps.after.problems }}'`,
   ),
+  'site-stop': runbook(
+    'site-stop',
+    `  - uses: host.run.disrupt
+    with: { cluster: '\${{ inputs.cluster }}', host: '\${{ inputs.host }}', run: [etcd-stop] }
+    onFailure: fail`,
+  ),
   'stop-lost': runbook('stop-lost', `  - ${stop('h1')}`, 'quorum: lost'),
   'stop-other': runbook(
     'stop-other',
@@ -125,6 +131,8 @@ outputs:
   - ${stop("'${{ inputs.host }}'")}`,
   ),
 }
+
+const own = mkdtempSync(join(tmpdir(), 'quorate-guards-'))
 
 /** An action of a user. */
 const halt = `action: 1
@@ -153,7 +161,8 @@ effect: read
 inputs: { host: { description: H } }
 outputs: { healthy: { type: boolean, description: H }, why: { description: W } }
 run: |
-  if etcd-status >&2; then echo '{"healthy":true,"why":""}'; else echo '{"healthy":false,"why":"it is down"}'; fi
+  if [ -e '${own}/unwell-'"$INPUT_HOST" ]; then echo '{"healthy":false,"why":"it has an alarm"}'
+  elif etcd-status >&2; then echo '{"healthy":true,"why":""}'; else echo '{"healthy":false,"why":"it is down"}'; fi
 `,
   'spare.yaml': `action: 1
 name: site.spare
@@ -170,7 +179,6 @@ run: |
 const hosts = ['h1', 'h2', 'h3'] as const
 type Host = (typeof hosts)[number]
 
-const own = mkdtempSync(join(tmpdir(), 'quorate-guards-'))
 let world: World
 let environment: Environment
 /** The inventory for the actions that `act` calls. */
@@ -308,6 +316,18 @@ describe('a runbook', () => {
         /s2 on h2 was not taken out of service: the others must all be well, and s1 on h1: it is down/,
       ),
     ])
+  })
+
+  test.each([
+    ['a host that its cluster does not have', 'h4', /Cluster site has no host h4/],
+    ['an unhealthy member that the system cannot spare', 'h3', /s3 on h3 .*it has the only copy/],
+  ])('for another system is refused %s', async (_what, host, message) => {
+    const unwell = join(own, `unwell-${host}`)
+    writeFileSync(unwell, '')
+    const failure = await failureMessage(await begin('site-stop', { cluster: 'site', host }))
+    rmSync(unwell)
+    expect(failure).toMatch(message)
+    expect(await countLive()).toBe(3)
   })
 
   test('that stops members in a rollback is refused like any other step', async () => {
