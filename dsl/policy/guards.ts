@@ -16,7 +16,7 @@ const risks = {
     'the cluster is electing a leader or is divided, and with one member fewer it may not find a leader',
   /** The remaining voters are a quorum. */
   quorum: 'the cluster stops answering reads and writes until enough members are back',
-  /** After a healthy voter is removed, as many members may fail as the step requires. */
+  /** After a voter that may serve is removed, as many members may fail as the step requires. */
   margin: 'the remaining cluster stops answering when one more member fails',
   /** All voters have the same data. Otherwise only members with wrong data are removed, and only correct data is copied. */
   data: 'the last correct copy of some keys may be lost, or a wrong copy may spread: acknowledged writes are then lost or changed',
