@@ -35,7 +35,7 @@ test('a member that was restored alone is replaced, and the writes of the quorum
   await etcdctl('h2', 'put', 'kept', 'yes')
   await (await begin('etcd-replace-member', { member: 'etcd-1', to: 'h4' })).result()
   await untilSound(world, 3)
-  expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes\n')
+  expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes')
 }, 300_000)
 
 test('two frozen members are recovered with one yes', async () => {
@@ -48,5 +48,5 @@ test('two frozen members are recovered with one yes', async () => {
   expect(await approve(run)).not.toMatch(/Recommended: snapshot/)
   await run.result()
   await untilSound(world, 3)
-  expect(await etcdctl('h2', 'get', 'later', '--print-value-only')).toBe('yes\n')
+  expect(await etcdctl('h2', 'get', 'later', '--print-value-only')).toBe('yes')
 }, 400_000)

@@ -1,6 +1,6 @@
 import type { KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
-import type { EtcdCluster } from './cluster.ts'
+import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 
 /** The hashes of all keys at one revision, compared among the voters of a cluster. */
@@ -68,7 +68,7 @@ async function hashesNow(
       const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
       const timeoutMs = 10_000 + dbSizeBytes / slowestBytesPerMs
       try {
-        const hash = await etcd.endpoint(host).hash(revision, { timeoutMs, ...options })
+        const hash = await hashAt(etcd.endpoint(host), revision, { timeoutMs, ...options })
         hashes.push({ ...hash, member, version })
       } catch (error) {
         failure ||= `${member} did not return its hash: ${messageOf(error)}`
@@ -81,6 +81,23 @@ async function hashesNow(
   return failure === '' || verdict.outcome === 'different'
     ? verdict
     : { ...verdict, outcome: 'unknown', why: failure }
+}
+
+/**
+ * etcd 3.4 does not hash at the revision of its last compaction, which stays the newest one while nothing is written, as
+ * in a full database. Its hash of "now" is the same, if it is still at that revision afterwards.
+ */
+async function hashAt(endpoint: EtcdEndpoint, revision: number, options: CallOptions): Promise<KeyspaceHash> {
+  try {
+    return await endpoint.hash(revision, options)
+  } catch (error) {
+    if (!(error instanceof EtcdError) || error.code !== 'compacted') throw error
+    const isNewest = async () => (await endpoint.status(options)).revision === revision
+    if (!(await isNewest())) throw error
+    const hash = await endpoint.hash(0, options)
+    if (await isNewest()) return hash
+    throw error
+  }
 }
 
 /** The read speed of a slow disk. */

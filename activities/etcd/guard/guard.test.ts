@@ -167,6 +167,14 @@ test('an unhealthy member may be stopped despite its alarm', () => {
   expect(whyNotDisrupt(seen, 'm3')).toBeUndefined()
 })
 
+test('one of two corrupt members may be stopped while the others are a quorum', () => {
+  const seen = {
+    ...cluster('well', 'well', 'well', 'lagging', 'lagging'),
+    alarms: ['CORRUPT on m4', 'CORRUPT on m5'],
+  }
+  expect(whyNotDisrupt(seen, 'm5')).toBeUndefined()
+})
+
 test('`alone` allows to stop the only voter, and no other member', () => {
   expect(whyNotDisrupt(cluster('well'), 'm1', true)).toBeUndefined()
   expect(whyNotDisrupt(cluster('well', 'down', 'well'), 'm3', true)).toMatch(/m2 is down/)

@@ -120,12 +120,12 @@ export function refusalsOfStop(
     return alone ? [] : refusal('quorum', `it is the only voter, and the cluster would be down. ${growFirst}`)
   const left = others.filter((view) => view.healthy && !view.isLearner).length
   const quorum = quorumOf(seen.voters)
+  // A member with an alarm of its own is replaced, and has to be stopped for that.
+  const alarms = seen.alarms.filter((alarm) => target.healthy || !alarm.endsWith(` on ${target.name}`))
+  const isOut =
+    target.serves === 'no' || (!target.healthy && seen.alarms.includes(`CORRUPT on ${target.name}`))
   return [
-    ...(target.serves === 'no' ? [] : refusalsOfOthers(unwell)),
-    // A member with an alarm of its own is replaced, and has to be stopped for that.
-    ...(target.serves === 'no'
-      ? []
-      : refusalsOfAlarms(seen.alarms.filter((alarm) => !isOwnAlarm(alarm, target)))),
+    ...(isOut ? [] : [...refusalsOfOthers(unwell), ...refusalsOfAlarms(alarms)]),
     ...undecided(seen),
     ...(left < quorum
       ? refusal(
@@ -135,9 +135,6 @@ export function refusalsOfStop(
       : []),
   ]
 }
-
-const isOwnAlarm = (alarm: string, { name, healthy }: MemberView): boolean =>
-  !healthy && alarm.endsWith(` on ${name}`)
 
 const growFirst = 'Grow the cluster to three members first.'
 

@@ -73,6 +73,7 @@ test.each<[states: readonly State[], serves: string, quorumLives: string, margin
   [['leaderless', 'serves', 'serves'], 'no yes yes', 'yes', 0],
   [['alone', 'serves', 'serves'], 'no yes yes', 'yes', 0],
   [['dropped', 'dropped', 'serves'], 'unknown unknown yes', 'yes', -1],
+  [['alone', 'dropped', 'refused'], 'yes unknown no', 'yes', 0],
   [['refused', 'refused', 'leaderless'], 'no no no', 'no', -2],
   [['refused', 'dropped', 'leaderless'], 'no unknown no', 'no', -2],
   [['dropped', 'dropped', 'leaderless'], 'unknown unknown no', 'unknown', -2],

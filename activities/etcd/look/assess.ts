@@ -151,7 +151,7 @@ function servesOf({ name, seat, entry, common }: Judged): Answer['is'] {
   if (!seat) return entry?.isLearner ? 'no' : 'unknown'
   if (common.strays.includes(name)) return 'no'
   if (common.split || !common.membership) return servesAt(seat)
-  if (!entry) return 'no'
+  if (!entry) return seat.status ? 'no' : servesAt(seat)
   // If another member answers there, nobody has asked this one.
   return seat.status && seat.status.memberId !== entry.id ? 'unknown' : servesAt(seat)
 }

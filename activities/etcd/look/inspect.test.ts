@@ -212,3 +212,14 @@ test.each<[EtcdMinor, string, string]>([
   },
   30_000,
 )
+
+test('etcd 3.4 is compared at the revision of its last compaction', async () => {
+  const old = await startEtcd({ size: 1, minor: '3.4' })
+  try {
+    const endpoint = pool.cluster(old.inventory).endpoint('a')
+    await endpoint.compact((await endpoint.put(Buffer.from('k'), Buffer.from('v'))).revision)
+    expect(await look({}, old.inventory)).toMatchObject({ comparable: true, agree: true })
+  } finally {
+    await old.end()
+  }
+}, 30_000)

@@ -56,8 +56,9 @@ describeOnHosts('silent members', () => {
 
   test('frozen hosts beside a member that waits for them are recovered with one yes', async () => {
     expect((await world.lab.etcdctl('h3', 'put', 'kept', 'yes')).code).toBe(0)
+    await world.lab.stopEtcd('h3')
     for (const host of ['h1', 'h2']) world.lab.freeze(host)
-    await shell(world.lab, 'h3', 'systemctl stop etcd.service && systemctl --no-block start etcd.service')
+    await shell(world.lab, 'h3', 'systemctl --no-block start etcd.service')
     await until('h3 to listen', async () => (await shell(world.lab, 'h3', 'ss -Hltn sport = 2379')) !== '')
     expect(await acting.act('etcd.quorum.check')).toMatchObject({
       lost: true,
@@ -67,6 +68,6 @@ describeOnHosts('silent members', () => {
     const run = await recover({ acknowledgeUnreachable: ['h1', 'h2'] })
     expect(await approve(run)).toMatch(/h1/)
     expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
-    expect((await world.lab.etcdctl('h3', 'get', 'kept', '--print-value-only')).stdout).toBe('yes\n')
+    expect((await world.lab.etcdctl('h3', 'get', 'kept', '--print-value-only')).stdout.trim()).toBe('yes')
   }, 600_000)
 })
