@@ -4,6 +4,7 @@ import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import { bytesText, elapsed } from '../../dsl/text/duration.ts'
 import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { recordOf } from '../../dsl/text/json.ts'
 import { shortened } from '../../dsl/text/text.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, type Message, type Span, text, title } from './message.ts'
@@ -169,6 +170,10 @@ const outputLines = (outputs: Readonly<Record<string, Json>>): readonly Line[] =
     if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return []
     if (Array.isArray(value) && value.every((one) => typeof one === 'string'))
       return [item(label), { kind: 'block', spans: [value.slice(0, MOST_LINES).join('\n')] }]
+    // The next step of etcd-inspect. Its other fields are for programs.
+    const { command } = recordOf(value)
+    if (name === 'next' && typeof command === 'string')
+      return command === '' ? [] : [item(label, ': ', { kind: 'code', text: command })]
     const written = typeof value === 'string' ? value : JSON.stringify(value)
     return [item(label, ': ', shortened(written, 300))]
   })

@@ -3,6 +3,7 @@ import { renameSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
+import { parseDocument } from 'yaml'
 import { secrets } from '../../activities/redact/secrets.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
@@ -97,6 +98,22 @@ test('a member that was restored alone is a stray, and only it may be stopped', 
     renameSync(`${dataDir}.kept`, dataDir)
   }
 }, 90_000)
+
+campaignTest(
+  'a former cluster on hosts that were left out has no quorum to protect',
+  async () => {
+    const { clusterId } = await inspect()
+    edit = (text) => {
+      const document = parseDocument(text)
+      const restored = { members: { 'etcd-1': 'h4' }, spares: [], leftOut: hosts, formerIds: [clusterId] }
+      for (const [key, value] of Object.entries(restored)) document.setIn(['clusters', 'demo', key], value)
+      return document.toString()
+    }
+    for (const host of ['h1', 'h2'])
+      expect(await at.act('service.stop', { host })).toMatchObject({ state: 'stopped' })
+  },
+  90_000,
+)
 
 campaignTest(
   'a host that is off is unknown, and named for a person to acknowledge',
