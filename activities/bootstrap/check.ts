@@ -17,7 +17,7 @@ import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.t
 import { localPki, pkiOnHost, pkiOnWorker } from './pki.ts'
 import { type Discovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
 import { unreached } from './reach.ts'
-import { statusOn } from './start.ts'
+import { statusOn } from './status-on.ts'
 
 const memberPlan = z.strictObject({
   member: z.string().describe('The member'),

@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import { type BareHost, judgeNewCluster, type NewCluster, type Seen } from './judge-new-cluster.ts'
-import { type StartFacts, whyNotStart } from './start.ts'
+import { type Answer, no, unknown, yes } from '../common/answer.ts'
+import { isUnused, type StartFacts } from './preconditions.ts'
 
 const layout: EtcdLayout = {
   ...{
@@ -173,19 +174,13 @@ test('a version that is staged or can be uploaded is no problem', () => {
   expect(judged([host('h1', {}, at)], { version: '3.6.1', uploadable: true })).toEqual([])
 })
 
-test.each<[string, Partial<StartFacts>, RegExp | undefined]>([
-  ['nothing is there', {}, undefined],
-  ['this run began there', { begun: true, data: 'some', answersAs: 'aa' }, undefined],
-  ['there is data', { data: 'some' }, /h1 has data/],
-  ['a member answers', { answersAs: 'aa' }, /Member aa answers on h1/],
-])('the start, if %s', (_what, over, message) => {
-  const why = whyNotStart({ host: 'h1', data: 'none', begun: false, ...over })
-  if (message === undefined) expect(why).toBeUndefined()
-  else expect(why).toMatch(message)
-})
-
-test('nothing is started while a host cannot be reached', () => {
-  expect(whyNotStart({ host: 'h1', begun: false, whyUnknown: 'no route' })).toMatch(
-    /h1 cannot be reached.*no route/,
-  )
+test.each<[string, Partial<StartFacts>, Answer['is']]>([
+  ['nothing is there', {}, 'yes'],
+  ['this run began there', { begun: true, hasData: yes, answersAs: 'aa' }, 'yes'],
+  ['there is data', { hasData: yes }, 'no'],
+  ['a member answers', { answersAs: 'aa' }, 'no'],
+  ['the host cannot be read', { hasData: unknown('no route') }, 'unknown'],
+  ['it cannot be read after this run began there', { begun: true, hasData: unknown('no route') }, 'unknown'],
+])('the start, if %s', (_what, over, is) => {
+  expect(isUnused({ host: 'h1', hasData: no(''), begun: false, ...over })).toMatchObject({ is })
 })

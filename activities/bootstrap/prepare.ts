@@ -11,6 +11,9 @@ import { forgetJob } from '../host/ssh/forget-job.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { hasUnit } from './check.ts'
 import { onEveryHost } from '../common/on-every-host.ts'
+import { prepareFunction } from '../host/files/scripts.ts'
+import { checkHostNeeds } from '../host/look/host-needs.ts'
+import { noClusterYet, onMemberHosts } from './preconditions.ts'
 import { localPki } from './pki.ts'
 import { pkiFiles } from './plan.ts'
 
@@ -44,6 +47,16 @@ export const bootstrapPrepare = defineAction({
   }),
   example: { cluster: 'demo' },
   timeoutMs: 300_000,
+  preconditions: [
+    noClusterYet,
+    onMemberHosts(
+      { name: 'places-writable', requires: 'The directories for the data and the configuration can be written.' },
+      ({ cluster, host }, context) => {
+        const { dataDir, config } = layoutOn(clusterNamed(context.inventory, cluster), host)
+        return checkHostNeeds(context.host(host), { writable: [dataDir, dirname(config.path)] })
+      },
+    ),
+  ],
   run: async ({ cluster: name, version, user, pki, pkiFrom }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const users = await onEveryHost(cluster, async (host) => {
@@ -114,7 +127,8 @@ async function uploadPki({ context, host, owner, pki, pkiFrom }: PkiUpload): Pro
  * writable parent directory for that (source: `Create` in etcd's wal package, 3.4 to 3.7). The last line of the output is
  * the user, or "" if none was chosen.
  */
-const prepareScript = String.raw`
+const prepareScript = String.raw`${prepareFunction}
+refuse() { echo "$2" >&2; exit 80; }
 user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6
 root=no; [ "$(id -u)" -ne 0 ] || root=yes
 if [ "$user" = '?' ]; then user=; id etcd >/dev/null 2>&1 && user=etcd; fi
@@ -127,13 +141,13 @@ if [ -n "$user" ] && ! id "$user" >/dev/null 2>&1; then
   fi
 fi
 mkdir -p "$(dirname "$data")" "$config" || exit 1
-if [ -e "$data" ] && [ -n "$(ls -A "$data")" ]; then echo "$data is not empty" >&2; exit 80; fi
-mkdir -p -m 0700 "$data" && chmod 0700 "$data" || exit 1
-[ -z "$user" ] || chown "$user:$(id -gn "$user")" "$data" || exit 1
+! holds_data "$data" || refuse no-cluster-yet "$data is not empty"
+owner=; [ -z "$user" ] || owner=$user:$(id -gn "$user")
+prepare_directory "$data" "$owner" || exit 1
 [ -z "$logs" ] || logs=$(dirname "$logs")
 if [ -n "$logs" ] && [ ! -d "$logs" ]; then
   mkdir -p "$logs" || exit 1
-  [ -z "$user" ] || chown "$user:$(id -gn "$user")" "$logs" || exit 1
+  [ -z "$owner" ] || chown "$owner" "$logs" || exit 1
 fi
 if [ -n "$version" ] && [ ! -e "$bin" ] && [ ! -L "$bin" ]; then
   mkdir -p "$(dirname "$bin")" && ln -s "$version" "$bin" || exit 1

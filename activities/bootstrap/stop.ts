@@ -4,18 +4,21 @@ import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { setAsideWords } from '../host/files/names.ts'
 import { setAsideScript } from '../host/files/scripts.ts'
-import { ActionError, RefusedError } from '../common/failure.ts'
+import { ActionError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { serviceManager } from '../etcd/managers/manager.ts'
 import { serviceFacts, whyNotStopped } from '../etcd/managers/proof.ts'
-import { onEveryHost, waitForAll } from '../common/on-every-host.ts'
-import { begunMark, hasBegun, statusOn } from './start.ts'
+import { waitForAll } from '../common/on-every-host.ts'
+import { movable } from '../dir/preconditions.ts'
+import { entryFunctions } from '../host/look/place-functions.ts'
+import { begunHosts, begunMark } from './begun.ts'
+import { neverWritten, onMemberHosts, serviceManagersRight } from './preconditions.ts'
 
 export const bootstrapStop = defineAction({
   name: 'etcd.bootstrap.stop',
   title: 'take a new cluster back',
-  doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and sets their data directories aside. Does not touch other hosts. Refuses if anything was written to the new cluster.',
+  doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and sets their data directories aside. Does not touch other hosts.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster that this run began to create') }),
@@ -24,34 +27,21 @@ export const bootstrapStop = defineAction({
   }),
   example: { cluster: 'demo' },
   timeoutMs: 240_000,
+  preconditions: [
+    neverWritten,
+    serviceManagersRight,
+    onMemberHosts({ name: movable.name, requires: movable.requires }, movable.check),
+  ],
   foresees: (_asked, model) => model.members.reduce((next, { host }) => memberStopped(next, host), model),
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const hosts = await begunHosts(cluster, context)
-    await refuseIfUsed(cluster, hosts, context)
     const paths = await waitForAll(
       hosts.map(async (host) => [host, await takeBack(cluster, host, context)] as const),
     )
     return { setAside: Object.fromEntries(paths) }
   },
 })
-
-async function begunHosts(cluster: Cluster, context: ActionContext): Promise<readonly string[]> {
-  const begun = await onEveryHost(cluster, async (host) =>
-    (await hasBegun(context, cluster.name, host)) ? [host] : [],
-  )
-  return begun.flat()
-}
-
-/** Throws `RefusedError` if a member has a revision above 1, which is the revision of an empty store. */
-async function refuseIfUsed(cluster: Cluster, hosts: readonly string[], context: ActionContext) {
-  const seen = await waitForAll(hosts.map((host) => statusOn(cluster, host, context)))
-  const highest = Math.max(1, ...seen.map((status) => status?.revision ?? 0))
-  if (highest === 1) return
-  throw new RefusedError(
-    `The new cluster ${cluster.name} has been written to (revision ${highest}), so it was not taken back. Stop it by hand if its data may be lost.`,
-  )
-}
 
 async function takeBack(cluster: Cluster, name: string, context: ActionContext): Promise<string> {
   const host = context.host(name)
@@ -72,8 +62,8 @@ async function takeBack(cluster: Cluster, name: string, context: ActionContext):
 }
 
 /** Arguments: `setAsideScript`, the file of `begunMark`, the arguments of `setAsideScript`. Skips an empty data directory. */
-const asideScript = String.raw`
+const asideScript = String.raw`${entryFunctions}
 script=$1; mark=$2; shift 2
-if [ -d "$1" ] && [ -n "$(ls -A "$1")" ]; then sh -c "$script" aside "$@" || exit $?; fi
+if holds_data "$1"; then sh -c "$script" aside "$@" || exit $?; fi
 rm -f "$mark"
 `

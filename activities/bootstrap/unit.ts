@@ -4,7 +4,13 @@ import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { hasUnit } from './check.ts'
 import { onEveryHost } from '../common/on-every-host.ts'
+import { yes } from '../common/answer.ts'
+import { checkHostNeeds } from '../host/look/host-needs.ts'
+import { onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
+
+/** The directory for units of the administrator. Source: systemd.unit(5), "Unit File Load Path". */
+const directory = '/etc/systemd/system'
 
 const input = { cluster: z.string().describe('The cluster to create') }
 
@@ -20,6 +26,16 @@ export const bootstrapUnit = defineAction({
   }),
   output: z.strictObject({ installedOn: z.array(z.string()).describe('Hosts that got the unit') }),
   example: { cluster: 'demo', users: { 'host-1': 'etcd' } },
+  preconditions: [
+    onMemberHosts(
+      { name: 'unit-writable', requires: `A host with systemd has the unit, or ${directory} can be written.` },
+      async ({ cluster, host }, context) => {
+        const { service } = layoutOn(clusterNamed(context.inventory, cluster), host)
+        if (service.manager !== 'systemd' || (await hasUnit(context.host(host), service.unit))) return yes
+        return checkHostNeeds(context.host(host), { programs: ['systemctl'], writable: [directory] })
+      },
+    ),
+  ],
   run: async ({ cluster: name, users }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const installed = await onEveryHost(cluster, async (host) => {
@@ -66,9 +82,6 @@ export const bootstrapUnitRemove = defineAction({
     return { done: true }
   },
 })
-
-/** The directory for units of the administrator. Source: systemd.unit(5), "Unit File Load Path". */
-const directory = '/etc/systemd/system'
 
 /** Arguments: path of the unit, mark. The mark is a file that shows that this run installed the unit. */
 const installScript = String.raw`

@@ -5,7 +5,7 @@ import { jobKey } from '../action/job-key.ts'
 import { no } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
-import { signScript } from '../etcd/config/pod-certificates.ts'
+import { profileWords, signScript } from '../etcd/config/pod-certificates.ts'
 import { settingsAsWritten } from '../etcd/config/settings-on-host.ts'
 import { checkHostNeeds } from '../host/look/host-needs.ts'
 import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
@@ -46,7 +46,7 @@ export const certificatesSign = defineAction({
     if (directory === undefined)
       throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
     const node = (await remote.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
-    const words = [directory, stagedSuffix(context.run), signScript, node, address, former]
+    const words = [directory, stagedSuffix(context.run), signScript, node, address, former, ...(await profileWords(remote, directory, []))]
     const argv = ['sh', '-c', stageScript, 'sign', ...words]
     await remote.job(jobKey(context), { argv }, { signal: context.signal })
     return { directory }

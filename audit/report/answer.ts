@@ -50,10 +50,10 @@ function lostIn(outputs: Json | undefined, steps: readonly StepReport[]): readon
   ]
 }
 
-/** Outputs that report a loss, by their name: `lost` or `lostRevisions`. */
+/** Outputs that report a loss, by their name: `lost` or `lostRevisions`. A count of -1 is unknown. */
 const lostOutputs = (outputs: Json | undefined): readonly string[] =>
   entriesOf(outputs)
     .filter(([name, value]) => /^lost([A-Z]|$)/.test(name) && !noLoss.has(compact(value)))
-    .map(([name, value]) => (name === 'lost' ? compact(value) : `${name}: ${compact(value)}`))
+    .map(([name, value]) => (name === 'lost' ? compact(value) : `${name}: ${value === -1 ? 'unknown' : compact(value)}`))
 
 const noLoss: ReadonlySet<string> = new Set(['', '0', 'false', 'null', '[]'])
