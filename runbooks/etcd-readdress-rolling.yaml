@@ -196,6 +196,7 @@ steps:
               member: '${{ member.member }}'
               host: '${{ member.host }}'
               address: '${{ member.former }}'
+              peerUrls: '${{ steps.before.byName[member.member].peerUrls }}'
 
       - id: record
         uses: inventory.address

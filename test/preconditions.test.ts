@@ -11,8 +11,9 @@ import { type Binding, moduleAt, refusalsReachedFrom } from './support/refusal-s
 
 const activities = resolve(__dirname, '../activities')
 
-/** The engine's own refusals, for every action: an invalid input, a name that the inventory lacks, a failed login. */
-const ofTheEngine = /^(action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/)/
+/** The engine's own refusals, for every action: an invalid input, a name that the inventory lacks, a failed login to a host or to etcd. */
+const ofTheEngine =
+  /^(action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|redact\/secret-value\.ts secretValue$)/
 
 const changing = [...moduleAt(join(activities, 'catalogue.ts')).imports.values()].flatMap((binding) => {
   const action = jest.requireActual<Record<string, Action>>(binding.file)[binding.name]
@@ -23,8 +24,8 @@ const changing = [...moduleAt(join(activities, 'catalogue.ts')).imports.values()
 
 function undeclared(binding: Binding, declared: readonly string[], root = activities): readonly string[] {
   const sites = refusalsReachedFrom(binding).filter(
-    ({ file, guard, precondition = '' }) =>
-      !guard && !declared.includes(precondition) && !ofTheEngine.test(relative(root, file)),
+    ({ file, within, guard, precondition = '' }) =>
+      !guard && !declared.includes(precondition) && !ofTheEngine.test(`${relative(root, file)} ${within}`),
   )
   return [
     ...new Set(

@@ -79,7 +79,8 @@ function hostProblems({ host, layout, member, unreachable, seen }: BareHost): re
     answers &&
       `Member ${answers.memberId} of cluster ${answers.clusterId} answers on ${host}: there is a cluster already. Remove it first.`,
     inPlace?.unreadable !== undefined && `It is unknown whether ${host} has data: ${inPlace.unreadable}`,
-    inPlace?.empty === false && inPlace.unreadable === undefined &&
+    inPlace?.empty === false &&
+      inPlace.unreadable === undefined &&
       `${host} has ${whose} in ${layout.dataDir}, which a new cluster would replace. Set it aside if it is certain that nobody needs it.`,
     service === 'running' && `etcd runs on ${host} already: stop it first.`,
     taken.length > 0 &&

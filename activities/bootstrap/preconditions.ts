@@ -16,13 +16,20 @@ type Input = { readonly cluster: string }
 /** Returns a precondition that holds if a check holds for the host of each member. */
 export function onMemberHosts(
   about: Pick<Precondition<Input>, 'name' | 'requires' | 'establishedBy'>,
-  check: (where: { readonly cluster: string; readonly host: string }, context: ActionContext) => Promise<Answer>,
+  check: (
+    where: { readonly cluster: string; readonly host: string },
+    context: ActionContext,
+  ) => Promise<Answer>,
 ): Precondition<Input> {
   return {
     ...about,
     inputs: ['cluster'],
     check: async ({ cluster }, context) =>
-      allOf(await onEveryHost(clusterNamed(context.inventory, cluster), (host) => check({ cluster, host }, context))),
+      allOf(
+        await onEveryHost(clusterNamed(context.inventory, cluster), (host) =>
+          check({ cluster, host }, context),
+        ),
+      ),
   }
 }
 
@@ -32,7 +39,10 @@ export const serviceManagersRight = onMemberHosts(
 )
 
 export const logsCreatable = onMemberHosts(
-  { name: 'log-creatable', requires: 'No walDir is a mount point or a link, because etcd replaces that directory.' },
+  {
+    name: 'log-creatable',
+    requires: 'No walDir is a mount point or a link, because etcd replaces that directory.',
+  },
   ({ cluster, host }, context) =>
     canCreateLog(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host)),
 )
@@ -62,7 +72,9 @@ export interface StartFacts {
 /** Tells whether a host allows the start of a new cluster. Pure. */
 export function isUnused({ host, hasData: data, begun, answersAs }: StartFacts): Answer {
   if (data.is === 'unknown')
-    return unknown(`It is unknown whether ${host} has data (${data.why}). Bring it back, or take it out of the inventory.`)
+    return unknown(
+      `It is unknown whether ${host} has data (${data.why}). Bring it back, or take it out of the inventory.`,
+    )
   if (begun) return yes
   if (answersAs !== undefined) return no(`Member ${answersAs} answers on ${host} already.`)
   return data.is === 'yes' ? no(`${host} has data. Set it aside if it is certain that nobody needs it.`) : yes

@@ -50,7 +50,10 @@ export const bootstrapPrepare = defineAction({
   preconditions: [
     noClusterYet,
     onMemberHosts(
-      { name: 'places-writable', requires: 'The directories for the data and the configuration can be written.' },
+      {
+        name: 'places-writable',
+        requires: 'The directories for the data and the configuration can be written.',
+      },
       ({ cluster, host }, context) => {
         const { dataDir, config } = layoutOn(clusterNamed(context.inventory, cluster), host)
         return checkHostNeeds(context.host(host), { writable: [dataDir, dirname(config.path)] })

@@ -43,7 +43,8 @@ export const bootstrapRegister = defineAction({
     const options = { signal: context.signal }
     if (registered === undefined) await endpoint.put(Buffer.from(key), Buffer.from(String(size)), options)
     const after = await endpoint.key(Buffer.from(key), 0, options)
-    if (after === undefined) throw new ActionError(`${key} was written to ${asked.registry}, but cannot be read.`)
+    if (after === undefined)
+      throw new ActionError(`${key} was written to ${asked.registry}, but cannot be read.`)
     return { key, size }
   },
 })

@@ -6,4 +6,3 @@ import { ifAnswered } from '../etcd/client/errors.ts'
 export function statusOn(cluster: Cluster, host: string, { cluster: etcd, signal }: ActionContext) {
   return ifAnswered(etcd(cluster.name).endpoint(host).status({ signal }))
 }
-

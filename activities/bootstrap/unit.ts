@@ -28,7 +28,10 @@ export const bootstrapUnit = defineAction({
   example: { cluster: 'demo', users: { 'host-1': 'etcd' } },
   preconditions: [
     onMemberHosts(
-      { name: 'unit-writable', requires: `A host with systemd has the unit, or ${directory} can be written.` },
+      {
+        name: 'unit-writable',
+        requires: `A host with systemd has the unit, or ${directory} can be written.`,
+      },
       async ({ cluster, host }, context) => {
         const { service } = layoutOn(clusterNamed(context.inventory, cluster), host)
         if (service.manager !== 'systemd' || (await hasUnit(context.host(host), service.unit))) return yes

@@ -46,7 +46,15 @@ export const certificatesSign = defineAction({
     if (directory === undefined)
       throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
     const node = (await remote.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
-    const words = [directory, stagedSuffix(context.run), signScript, node, address, former, ...(await profileWords(remote, directory, []))]
+    const words = [
+      directory,
+      stagedSuffix(context.run),
+      signScript,
+      node,
+      address,
+      former,
+      ...(await profileWords(remote, directory, [])),
+    ]
     const argv = ['sh', '-c', stageScript, 'sign', ...words]
     await remote.job(jobKey(context), { argv }, { signal: context.signal })
     return { directory }

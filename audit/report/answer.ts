@@ -54,6 +54,8 @@ function lostIn(outputs: Json | undefined, steps: readonly StepReport[]): readon
 const lostOutputs = (outputs: Json | undefined): readonly string[] =>
   entriesOf(outputs)
     .filter(([name, value]) => /^lost([A-Z]|$)/.test(name) && !noLoss.has(compact(value)))
-    .map(([name, value]) => (name === 'lost' ? compact(value) : `${name}: ${value === -1 ? 'unknown' : compact(value)}`))
+    .map(([name, value]) =>
+      name === 'lost' ? compact(value) : `${name}: ${value === -1 ? 'unknown' : compact(value)}`,
+    )
 
 const noLoss: ReadonlySet<string> = new Set(['', '0', 'false', 'null', '[]'])
