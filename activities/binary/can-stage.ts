@@ -4,6 +4,7 @@ import type { ActionContext } from '../action/action.ts'
 import { type Answer, no, unlessProblems } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { layoutOn } from '../common/look-up.ts'
+import { hasRoom } from '../host/look/room.ts'
 import { imageOn, presentImage } from './pod-image.ts'
 import {
   localPrograms,
@@ -12,7 +13,6 @@ import {
   remotePrograms,
   type StagedPrograms,
 } from './programs.ts'
-import { canWriteIn } from './writable.ts'
 
 export interface Source {
   /** On the worker's machine. */
@@ -71,7 +71,7 @@ export async function canStage(context: ActionContext, staging: Staging): Promis
   const missing = pod ? undefined : whyNoSource(staging, directory)
   if (missing !== undefined) return no(missing)
   const bytes = Object.values(source?.programs ?? {}).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  return canWriteIn(remote, { directories: [directory], what: `etcd ${version}`, bytes })
+  return hasRoom(remote, [{ directory, what: `etcd ${version}`, bytes }])
 }
 
 /** Returns why the programs in a directory of a host cannot serve as a version. Those of an image may be another build. */

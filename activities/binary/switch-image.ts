@@ -8,10 +8,10 @@ import { readConfig } from '../etcd/config/config-file.ts'
 import { keptManifest } from '../etcd/config/manifest-place.ts'
 import { type Place, restoreManifest, writeManifest } from '../etcd/config/manifest-write.ts'
 import { imageIn, withImage } from '../etcd/config/pod-edit.ts'
+import { hasRoom } from '../host/look/room.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { versionOfImage, whyNoVersion } from './image-name.ts'
 import { imageOn } from './pod-image.ts'
-import { canWriteIn } from './writable.ts'
 
 /** Answers whether the manifest on a host can get the image of another version. */
 export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, version: string): Promise<Answer> {
@@ -25,7 +25,9 @@ export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, versi
     return no(
       `The probes in ${path} on ${host.name} ask /livez or /readyz, which etcd has only since 3.5.11, so the kubelet would kill etcd ${version} again and again. Choose a later patch.`,
     )
-  return canWriteIn(host, { directories: [dirname(keptManifest(path))], what: 'the new manifest' })
+  return hasRoom(host, [
+    { directory: dirname(keptManifest(path)), what: 'the new manifest', bytes: 3 * text.length },
+  ])
 }
 
 /** Writes the image of a version into the manifest from which etcd starts next. Returns the version before. */

@@ -7,10 +7,10 @@ import { type Answer, no, yes } from '../common/answer.ts'
 import { ActionError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
+import { hasRoom } from '../host/look/room.ts'
 import { etcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
 import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
-import { canWriteIn } from './writable.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -84,7 +84,9 @@ export async function canSwitch(
   if (isPod(cluster, host)) return canSwitchImage(remote, layout, version)
   const { binDir } = layout
   const { code } = await remote.exec({ reads: true, argv: ['test', '-L', binDir], privileged: true })
-  return canWriteIn(remote, { directories: [code === 0 ? dirname(binDir) : binDir], what: 'a link to etcd' })
+  return hasRoom(remote, [
+    { directory: code === 0 ? dirname(binDir) : binDir, what: 'a link to etcd', bytes: 1 },
+  ])
 }
 
 /** Makes the binDir of a host provide a staged version. */

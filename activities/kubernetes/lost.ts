@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../action/action.ts'
-import { etcdctlAccess } from '../backup/etcdctl-access.ts'
+import { etcdctlAccess, loginReadable } from '../backup/etcdctl-access.ts'
 import { lineOf } from '../backup/snapshot-script.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, layoutOn, memberOn } from '../common/look-up.ts'
@@ -46,6 +46,7 @@ export const kubernetesLost = defineAction({
   }),
   example: { cluster: 'demo', revision: 1200 },
   timeoutMs: limitMs,
+  preconditions: [loginReadable],
   run: async ({ cluster: name, revision }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const { newest, unread } = await newestAside(context, cluster)

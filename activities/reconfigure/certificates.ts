@@ -1,9 +1,9 @@
-import { dirname } from 'node:path/posix'
+import { basename, dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../action/action.ts'
 import { ownerFunction } from '../host/files/shell-functions.ts'
 import { uploadFile } from '../binary/upload.ts'
-import { canWriteIn } from '../binary/writable.ts'
+import { hasRoom } from '../host/look/room.ts'
 import { unlessProblems } from '../common/answer.ts'
 import { settingsAsWritten } from '../etcd/config/settings-on-host.ts'
 import { RefusedError } from '../common/failure.ts'
@@ -49,8 +49,14 @@ export const certificatesStage = defineAction({
         const { remote, all } = await place(context, asked)
         const { files, problems } = await newFiles(asked.directory, asked.host, all)
         if (problems.length > 0) return unlessProblems(problems)
-        const directories = [...new Set(files.map(({ to }) => dirname(to)))]
-        return canWriteIn(remote, { directories, what: 'new certificates' })
+        return hasRoom(
+          remote,
+          files.map(({ to, bytes }) => ({
+            directory: dirname(to),
+            what: basename(to),
+            bytes: 2 * bytes.length,
+          })),
+        )
       },
     },
   ],

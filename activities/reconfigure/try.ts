@@ -157,7 +157,7 @@ const script = String.raw`
 data=$1 text=$2
 shift 2
 throwaway_begin
-throwaway_ids=$(owner_of "$data")
+throwaway_ids=$(ids_of "$data")
 throwaway_data=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
 throwaway_clean() { rm -rf "$throwaway_data"; }
 chmod 0700 "$throwaway_data"
