@@ -30,7 +30,7 @@ steps:
       # The stop comes first, because its guard refuses an etcd of another cluster.
       - name: '${{ host }}: stop the old etcd'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', forGood: true }
       - name: '${{ host }}: prevent the old etcd from starting'
         uses: service.disable
         with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }

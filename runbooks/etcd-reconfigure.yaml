@@ -143,6 +143,8 @@ steps:
           cluster: '${{ inputs.cluster }}'
           host: '${{ member.host }}'
           alone: '${{ steps.before.voters == 1 }}'
+          settings: '${{ steps.plan.settings }}'
+          newCertificates: '${{ inputs.certificates != "" }}'
         undo:
           - name: '${{ member.name }}: start etcd on ${{ member.host }} as it was'
             uses: service.start

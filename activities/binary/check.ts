@@ -7,7 +7,7 @@ import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { replacements } from './known-flags.ts'
 import { etcdProgram } from './programs.ts'
-import { type RefusedSetting, refusedSettings, type Setting } from './refused-settings.ts'
+import { type RefusedSetting, refusedSettings, type Setting } from '../etcd/config/refused-settings.ts'
 import { versionDirectory } from './can-stage.ts'
 import { canSwitch } from './switch.ts'
 

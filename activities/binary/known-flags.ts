@@ -1,4 +1,4 @@
-import type { Setting } from './refused-settings.ts'
+import type { Setting } from '../etcd/config/refused-settings.ts'
 
 /**
  * Returns the setting that replaces a flag in later versions. Since 3.6, most `--experimental-NAME` are plain `--NAME`,

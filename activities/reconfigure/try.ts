@@ -2,13 +2,13 @@ import { z } from 'zod'
 import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import { defineAction } from '../action/action.ts'
 import { etcdProgram } from '../binary/programs.ts'
-import { refusedSettings } from '../binary/refused-settings.ts'
+import { refusedSettings } from '../etcd/config/refused-settings.ts'
 import { type Answer, no, unlessProblems } from '../common/answer.ts'
 import { existingOf } from '../etcd/config/certificates.ts'
 import { naming, readConfig, withSettings } from '../etcd/config/config-file.ts'
 import { asChanges } from '../etcd/config/config-plan.ts'
 import { explainEtcd } from '../etcd/client/errors.ts'
-import { refuseLogElsewhere } from '../etcd/config/logs-elsewhere.ts'
+import { logInPlace } from '../etcd/config/logs-elsewhere.ts'
 import { readMember } from '../etcd/config/settings-on-host.ts'
 import { type Found, valuesOf, variableOf } from '../etcd/settings/settings-text.ts'
 import { RefusedError } from '../common/failure.ts'
@@ -37,6 +37,7 @@ export const settingsTry = defineAction({
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
   timeoutMs: 120_000,
   preconditions: [
+    logInPlace,
     {
       name: 'etcd-takes-settings',
       requires:
@@ -51,7 +52,6 @@ export const settingsTry = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, host)
     const remote = context.host(host)
-    await refuseLogElsewhere(context, cluster, [host])
     const { found, running } = await readMember(remote, layout)
     const now = new Map([...(found ?? []), ...(running ?? [])])
     const changes = await filesOnHost(remote, layout, valuesOf(now), settings, stagedSuffix(context.run))
