@@ -64,8 +64,10 @@ steps:
   - name: the control plane can be stopped and started
     onFailure: fail
     assert:
+      - that: steps.survey.lost || steps.before.stopped.size() > 0 || steps.survey.verdict == "no"
+        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
       - that: steps.survey.lost || steps.before.stopped.size() > 0
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} Nothing has to be restored. For a member that has failed, use etcd-replace-member.'
+        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: vars.unconfirmed.size() == 0
         else: "${{ vars.unconfirmed.join(', ') }} cannot be reached, so the control plane there cannot be stopped. Bring the host back, or make certain that it stays off and name it under acknowledgeUnreachable."
       - that: steps.before.planes.size() > 0
@@ -95,10 +97,14 @@ steps:
     if: steps.survey.lost
     steps:
       - id: plan
-        name: every member can get a host
+        name: every member can be restored
         uses: recover.plan
         with:
-          { cluster: '${{ inputs.cluster }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }
+          cluster: '${{ inputs.cluster }}'
+          acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+          snapshotHost: '${{ vars.way != "snapshot" ? "" : inputs.snapshotPath != "" ? inputs.snapshotHost : steps.survey.snapshot.host }}'
+          snapshotPath: '${{ vars.way != "snapshot" ? "" : inputs.snapshotPath != "" ? inputs.snapshotPath : steps.survey.snapshot.path }}'
+          survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
         onFailure: fail
 
       - set:
@@ -109,7 +115,7 @@ steps:
           bare: '${{ vars.seats.map(s, s.host).filter(h, !(h in steps.before.planes)) }}'
 
       # The survey has verified the newest backup. A snapshot that must be copied or decrypted is verified later.
-      - if: vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) && !inputs.snapshotPath.endsWith(".age")
+      - if: vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) && !(inputs.snapshotHost in steps.plan.newPrograms) && !inputs.snapshotPath.endsWith(".age")
         steps:
           - id: named
             uses: snapshot.verify
@@ -137,18 +143,6 @@ steps:
             **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to run, but nothing replaces one that fails. Afterwards, kubelets end the pods that were created later than the restored state. The run names them and the objects.
 
             Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
-
-      # This comes before the stop, so a spare that cannot get the version is refused before the question.
-      - id: spares
-        forEach: vars.seats.filter(s, s.moved)
-        as: seat
-        steps:
-          - name: "${{ seat.host }}: get the members' version of etcd"
-            uses: etcd.binary.match
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}', from: '${{ seat.model }}' }
-            undo:
-              - uses: etcd.binary.restore
-                with: { cluster: '${{ inputs.cluster }}', host: '${{ seat.host }}' }
 
   - name: restore ${{ inputs.cluster }}
     steps:
@@ -189,7 +183,7 @@ steps:
                 uses: kubernetes.start
                 with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', components: [kube-apiserver] }
 
-      - set: { revision: 0, lostRevisions: 0 }
+      - set: { revision: 0, lostRevisions: 0, lost: '', alarm: '' }
 
       - id: fromSurvivor
         name: restore etcd from the data of a survivor
@@ -205,6 +199,7 @@ steps:
           - set:
               revision: '${{ steps.survivor.revisionOfSurvivor }}'
               lostRevisions: '${{ steps.survivor.entriesLost }}'
+              lost: '${{ steps.survivor.lost }}'
 
       - id: fromSnapshot
         name: restore etcd from a snapshot
@@ -222,6 +217,8 @@ steps:
           - set:
               revision: '${{ steps.snapshot.snapshotRevision }}'
               lostRevisions: '${{ steps.snapshot.lostRevisions }}'
+              lost: '${{ steps.snapshot.lost }}'
+              alarm: '${{ steps.snapshot.alarm }}'
 
       # Kubelets end unknown pods as soon as they reach an API server, so this is the last moment to see them.
       - id: running
@@ -311,7 +308,10 @@ outputs:
   margin: '${{ steps.after.margin }}'
   missingMembers: '${{ vars.missing }}'
   restoredRevision: '${{ vars.revision }}'
+  lost: '${{ vars.lost }}'
+  # -1 if nobody can know the number. `lost` has the reason.
   lostRevisions: '${{ vars.lostRevisions }}'
+  alarm: '${{ vars.alarm }}'
   lostObjects: '${{ steps.lost.objects }}'
   moreObjects: '${{ steps.lost.more }}'
   revivedObjects: '${{ has(steps.lost.revived) ? steps.lost.revived : [] }}'
