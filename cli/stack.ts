@@ -2,9 +2,9 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { createBinaryFinder, type EtcdMinor } from '../lab/programs/binaries.ts'
 import { allOrFirstError } from '../lab/lab-host.ts'
-import { createProcessLab, type Lab } from '../lab/process.ts'
 import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
 import { attributeNames } from '../worker/search-attributes.ts'
+import { createStackLab, type LabKind, type StackLab } from './stack-lab.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 import { messageOf } from '../dsl/text/text.ts'
 
@@ -14,6 +14,8 @@ export interface StackOptions {
   readonly etcd: EtcdMinor
   /** The number of clusters, by default 1. The first has three members, the others have one. */
   readonly clusters?: number
+  /** Default `plain`. */
+  readonly kind?: LabKind
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
   readonly signal: AbortSignal
@@ -21,7 +23,7 @@ export interface StackOptions {
 
 /** A lab, a Temporal dev server and a worker, all on this machine. */
 export interface Stack {
-  readonly lab: Lab
+  readonly lab: StackLab
   readonly temporal: TemporalServer
   readonly etcdVersion: string
   /** The file of the worker's record. */
@@ -40,6 +42,7 @@ export async function startStack({
   directory,
   etcd,
   clusters = 1,
+  kind = 'plain',
   environment,
   say,
   signal,
@@ -50,8 +53,10 @@ export async function startStack({
     signal,
   )
   const { version } = programs
-  const lab = await createProcessLab({
-    directory: join(directory, 'lab'),
+  const lab = await createStackLab({
+    kind,
+    say,
+    directory: join(directory, kind === 'hosts' ? 'hosts-lab' : 'lab'),
     programs,
     singles: Array.from({ length: clusters - 1 }, (_, i) => `demo-${i + 2}`),
   })
@@ -136,7 +141,7 @@ function interruptible<Value>(work: Promise<Value>, signal: AbortSignal): Promis
 }
 
 /** Waits for the start of the lab. Stops the lab when the signal aborts. */
-async function startedOrAborted(start: Promise<void>, lab: Lab, signal: AbortSignal): Promise<void> {
+async function startedOrAborted(start: Promise<void>, lab: StackLab, signal: AbortSignal): Promise<void> {
   const abort = (): void => void lab.stop()
   signal.addEventListener('abort', abort, { once: true })
   if (signal.aborted) abort()

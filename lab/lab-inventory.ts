@@ -25,12 +25,18 @@ export interface LabInventory {
   readonly clusters: Readonly<Record<string, LabCluster>>
 }
 
+/** If a lab has a host with this name, the worker reaches the others through it. */
+export const bastionName = 'bastion'
+
 /** The inventory of a process lab as YAML. It has comments, because it is also an example. */
 export function labInventory(lab: LabInventory): string {
+  const via = lab.hosts.some(({ name }) => name === bastionName) && { via: bastionName }
   return [
     `${head}inventory: 1`,
     defaultsComment +
-      section('defaults', { ssh: { user: lab.user, identity: lab.identity, knownHosts: lab.knownHosts } }),
+      section('defaults', {
+        ssh: { user: lab.user, identity: lab.identity, knownHosts: lab.knownHosts, ...via },
+      }),
     hostsComment +
       section('hosts', Object.fromEntries(lab.hosts.map((host) => [host.name, hostEntry(host)]))),
     clustersComment + section('clusters', lab.clusters),

@@ -13,7 +13,7 @@ import {
   runOnHost,
   startSsh,
 } from './lab-host.ts'
-import type { LabCluster, LabHostFacts } from './lab-inventory.ts'
+import { bastionName, type LabCluster, type LabHostFacts } from './lab-inventory.ts'
 import { hostLayout, type LabLayout, labLayout, packageRoot } from './layout.ts'
 import { type HeldLock, tryLock } from './lock.ts'
 import { endMarked, findMarked, type MarkedProcess } from './marker.ts'
@@ -33,6 +33,11 @@ export interface ProcessLabOptions {
   readonly cluster?: string
   /** The names of additional clusters with one member each. */
   readonly singles?: readonly string[]
+  /**
+   * Adds the host `bastion`, through which the worker reaches all others. Their loopback addresses are then not the
+   * worker's, so it asks etcd through SSH. Each data directory gets a `lost+found`, as a disk of its own would have.
+   */
+  readonly bastion?: boolean
   /** Additional variables for the members, such as `ETCD_SNAPSHOT_COUNT`. */
   readonly environment?: Readonly<Record<string, string>>
   /** Called with a line about each step. */
@@ -102,9 +107,9 @@ export async function createProcessLab(options: ProcessLabOptions): Promise<Lab>
     const id = createHash('sha256').update(layout.directory).digest('hex').slice(0, 12)
     await endMarked({ lab: id })
     clear(layout)
-    const { members = 3, spares = 1, singles = [] } = options
-    const lease = await allocatePorts(3 * (members + spares + singles.length))
-    return processLab({ options, layout, id, hosts: hostFacts(layout, lease.ports), lock, lease })
+    const { members = 3, spares = 1, singles = [], bastion = false } = options
+    const lease = await allocatePorts(3 * (members + spares + singles.length + Number(bastion)))
+    return processLab({ options, layout, id, hosts: hostFacts(layout, lease.ports, bastion), lock, lease })
   } catch (error) {
     lock.release()
     throw error
@@ -147,6 +152,9 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
     const { programs, environment = {} } = options
     const plan = { layout, id, hosts, programs, environment, user, clusters }
     prepareLab({ ...plan, setups: [...setups.values()] })
+    if (options.bastion === true)
+      for (const host of hosts)
+        mkdirSync(join(host.layout.dataDir, 'lost+found'), { recursive: true, mode: 0o700 })
     await allOrFirstError(hosts.map(({ name }) => startHost(name)))
     await untilHealthy(allMembers.map(setup), stopping.signal)
   }
@@ -240,10 +248,10 @@ function clustersOf(
   }
 }
 
-function hostFacts(layout: LabLayout, ports: readonly number[]): readonly LabHostFacts[] {
+function hostFacts(layout: LabLayout, ports: readonly number[], bastion: boolean): readonly LabHostFacts[] {
   return Array.from({ length: ports.length / 3 }, (_, index) => {
     const [sshPort = 0, clientPort = 0, peerPort = 0] = ports.slice(3 * index)
-    const name = `h${index + 1}`
+    const name = bastion && 3 * (index + 1) === ports.length ? bastionName : `h${index + 1}`
     return {
       name,
       address: '127.0.0.1',

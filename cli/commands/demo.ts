@@ -11,13 +11,17 @@ import { etcdFlag, etcdMinor, keepUp, takeDirectory } from './up.ts'
 
 export const demo: Command = {
   name: 'demo',
-  usage: '[--keep] [--etcd 3.5|3.6|3.7]',
+  usage: '[--keep] [--hosts] [--etcd 3.5|3.6|3.7]',
   summary: 'move an etcd member to another host on this machine, and measure it',
   details: `Starts three etcd members, a spare host, a Temporal dev server and a worker on this machine. Then it writes 20,000 keys,
 moves a member while a client keeps writing, and reports the measurements. Exit code 0 means that no acknowledged write
-was lost and that all other checks passed. Ctrl-C ends everything.`,
+was lost and that all other checks passed. Ctrl-C ends everything.
+
+The worker reaches etcd only through SSH, by way of a bastion. Each data directory has a lost+found, so Quorate handles it
+as a mount point. With --hosts, the mount points are real and a firewall drops the worker's packets to etcd.`,
   flags: {
     keep: { type: 'boolean', help: 'keep everything running until Ctrl-C, and print commands to try' },
+    hosts: { type: 'boolean', help: 'use real hosts with systemd and OpenSSH; needs Linux and root' },
     etcd: etcdFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -32,10 +36,12 @@ was lost and that all other checks passed. Ctrl-C ends everything.`,
       const stack = await startStack({
         directory,
         etcd: minor,
+        kind: flags.on('hosts') ? 'hosts' : 'bastion',
         environment,
         say: terminal.err,
         signal: interrupt.signal,
       })
+      terminal.err(flags.on('hosts') ? onHosts : onProcesses)
       return await perform({ invocation, stack, startedMs, signal: interrupt.signal })
     } catch (error) {
       if (!interrupt.signal.aborted) throw error
@@ -46,6 +52,10 @@ was lost and that all other checks passed. Ctrl-C ends everything.`,
     }
   },
 }
+
+const onProcesses =
+  'The worker asks etcd only through SSH, by way of a bastion, and takes each data directory for a mount point.'
+const onHosts = 'A firewall leaves the worker only SSH, and each data directory is a mount point.'
 
 interface Demo {
   readonly invocation: Invocation

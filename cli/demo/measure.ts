@@ -1,8 +1,8 @@
 import { createEtcdClient, type EtcdClient, type KeySpaceHash } from '../../lab/etcd-client.ts'
-import type { Lab } from '../../lab/process.ts'
+import type { StackLab } from '../stack-lab.ts'
 import type { ClusterState } from './cluster-state.ts'
 
-export function endpointOf(lab: Lab, host: string): string {
+export function endpointOf(lab: StackLab, host: string): string {
   const { address, clientPort } = lab.host(host)
   return `${address}:${clientPort}`
 }

@@ -69,8 +69,7 @@ export async function play({
   async function lookAfter() {
     const after = await lookAt(endpoints(hostsAfter), newEndpoint, before.member.revision)
     const verification = await writer.verify(newEndpoint)
-    const { code } = await lab.run(from, 'etcd-status')
-    return { after, verification, oldRuns: code !== NOT_RUNNING }
+    return { after, verification, oldRuns: await lab.etcdRuns(from) }
   }
 
   function common(id: string, run: RunSnapshot | undefined) {
@@ -89,6 +88,3 @@ export async function play({
     }
   }
 }
-
-/** The exit code of `etcd-status` while etcd does not run. */
-const NOT_RUNNING = 3

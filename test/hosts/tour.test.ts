@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { systemd } from '../../activities/etcd/managers/systemd.ts'
+import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
 import {
   lostRevisions,
@@ -11,13 +12,14 @@ import {
 import { leaderNow, membersNow, textOf, whileWriting, whoIsWhere } from '../support/world.ts'
 import { bareMembers, describeCluster } from './bare.ts'
 import { approve, begun, decide, waitingOf } from './decisions.ts'
-import { describeOnHosts, type HostsWorld, startHostsWorld, versionOf } from './world.ts'
+import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from './world.ts'
 
 /** The part of a run that clients may wait for a write. It is a ratio because a busy disk slows down both. */
 const LONGEST_GAP = 0.25
 
 /**
  * The main procedures one after another on the same hosts, with systemd, OpenSSH and TLS, while a client writes. The
+ * data directories are mount points, and a firewall drops the worker's packets to etcd, so it has only SSH. The
  * campaign also runs the other procedures, versions, service managers and second faults.
  */
 describeOnHosts('a cluster on real hosts', () => {
@@ -33,6 +35,7 @@ describeOnHosts('a cluster on real hosts', () => {
       versions: ['3.6'],
       spares: 2,
       start: false,
+      sealed: true,
       prepare: (lab) => describeCluster({ lab }, { spares: ['h4', 'h5'] }),
     })
   }, 180_000)
@@ -42,6 +45,12 @@ describeOnHosts('a cluster on real hosts', () => {
     expect((await (await run('etcd-bootstrap')).result()).outputs).toMatchObject({ voters: 3, agree: true })
     await untilSound(world, names)
   }, 120_000)
+
+  test('inventory check says that each member is reached through SSH', async () => {
+    const { code, out } = await quorate(['inventory', 'check', '--json'], world.environment)
+    const routes = names.map((member) => expect.objectContaining({ member, route: 'forwarding' }))
+    expect([code, JSON.parse(out)]).toEqual([0, expect.objectContaining({ differences: [], routes })])
+  }, 60_000)
 
   test('its leader moves to another host, keeps its ID, and no acknowledged write is lost', async () => {
     const member = await leaderNow(world)
@@ -58,6 +67,7 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(result.outputs).toMatchObject({ member, from, to, agree: true })
     await untilSound(world, names)
     expect(await ids()).toEqual(before)
+    expect(await shell(world.lab, from, 'ls -A /var/lib/etcd')).toMatch(/^\.quorate-\S+\nlost\+found$/)
     // etcd has shut down in order, and systemd counts its end as clean.
     const { stdout: log } = await world.lab.run(from, [
       'journalctl',
