@@ -131,7 +131,7 @@ function authenticate(
     client.once('close', () => fail(new Error('the host closed the connection')))
     client.once('ready', () => {
       client.removeAllListeners('error').removeAllListeners('close')
-      resolve(new Login(client))
+      resolve(new Login(client, socket))
     })
     try {
       client.connect({ ...clientConfig(host, credentials, settings), sock: socket, hostVerifier: verify })

@@ -20,19 +20,23 @@ const closeTimeoutMs = 2_000
 export class Login {
   readonly closed: Promise<void>
   readonly #client: Client
+  readonly #abandon: () => void
   #open = true
   #lastError = 'the host closed the connection'
   #sessions = 0
   #limit = Infinity
 
-  constructor(client: Client) {
+  constructor(client: Client, socket: Duplex) {
     this.#client = client
-    this.closed = new Promise((resolve) => {
-      client.once('close', () => {
-        this.#open = false
-        resolve()
-      })
-    })
+    let onClose = (): void => undefined
+    this.closed = new Promise((resolve) => (onClose = resolve))
+    this.#abandon = () => {
+      this.#open = false
+      socket.destroy()
+      onClose()
+    }
+    // A channel through a bastion stays half open when the host ends the connection.
+    client.once('end', this.#abandon).once('close', this.#abandon)
     client.on('error', (error) => {
       this.#open = false
       this.#lastError = error.message
@@ -88,7 +92,7 @@ export class Login {
     this.#open = false
     this.#client.end()
     // A host without power never closes its end.
-    const timer = setTimeout(() => this.#client.destroy(), closeTimeoutMs)
+    const timer = setTimeout(this.#abandon, closeTimeoutMs)
     await this.closed
     clearTimeout(timer)
   }

@@ -185,10 +185,20 @@ test('a change that had no answer is not sent again', async () => {
   expect((await eventually(() => a.readThroughQuorum())).revision).toBeLessThanOrEqual(revision + 1)
 }, 30_000)
 
-test('a broken SSH connection is made anew', async () => {
-  const a = throughSsh().endpoint('a')
-  await a.status()
-  await lab.processes['gate']?.dropConnections()
-  await eventually(() => a.status())
-  expect(a.route()).toBe('forwarding')
-}, 30_000)
+test.each([
+  ['gate', true],
+  ['a', true],
+  ['a', false],
+])(
+  'a broken SSH connection to %s is made anew (the bastion forwards: %s)',
+  async (host, forwards) => {
+    install('bash')
+    allowForwarding('gate', forwards)
+    const a = throughSsh().endpoint('a')
+    await a.status()
+    await lab.processes[host]?.dropConnections()
+    await eventually(() => a.status())
+    expect(a.route()).toBe('forwarding')
+  },
+  30_000,
+)

@@ -117,6 +117,11 @@ const opened = Buffer.from('open\n')
 
 function streamOf(channel: ClientChannel, first: Buffer): Duplex {
   const stream = new Duplex({
+    allowHalfOpen: false,
+    final: (done) => {
+      channel.end()
+      done()
+    },
     read: () => void channel.resume(),
     write: (chunk: Buffer, _encoding, done) => void channel.write(chunk, () => done()),
     destroy: (error, done) => {

@@ -117,7 +117,10 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       await eventually(() => status('h3'))
       await lab.kill('h3')
       await expect(status('h3')).rejects.toMatchObject({ silence: 'unknown' })
+      // The lab itself waits for the host's SSH server.
+      await lab.heal('h3')
       await lab.boot('h3')
+      await lab.cutOff('h3', { from: ['worker'] })
       await untilHealthy()
     })
 
