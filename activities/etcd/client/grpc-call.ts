@@ -26,6 +26,8 @@ export function clientFor(url: string, trust: ChannelCredentials, socketPath?: s
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 5000,
     'grpc.max_receive_message_length': 16 * 1024 * 1024,
+    // With the default of 64 KiB, a snapshot would wait for a round trip through SSH after each such piece.
+    'grpc-node.flow_control_window': 1024 * 1024,
     // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.
     ...(secure && { 'grpc.ssl_target_name_override': isIP(address) === 0 ? address : 'etcd' }),
   })
