@@ -4,8 +4,13 @@ import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { allocatePorts } from '../../../lab/ports.ts'
 import { startEtcd } from '../../../test/support/etcd-processes.ts'
-import { textAt } from './cluster-version.ts'
+import type { CallOptions } from './channel.ts'
+import { createPages } from './pages.ts'
 import { createEtcdPool } from './pool.ts'
+import { createWay } from './way.ts'
+
+const textAt = (page: string, options: CallOptions) =>
+  createPages(page, createWay(page), undefined).get(page, options)
 
 /** Accepts connections like a frozen host. Its answer depends on the path. */
 let server: Server
@@ -45,7 +50,7 @@ test('the version is found if a member serves HTTP on another address', async ()
 }, 30_000)
 
 test('the response is returned', async () => {
-  await expect(textAt(`${url}/whole`, undefined, {})).resolves.toBe('whole')
+  await expect(textAt(`${url}/whole`, {})).resolves.toBe('whole')
 })
 
 test.each([
@@ -61,7 +66,7 @@ test.each([
     const asked = Date.now()
     try {
       const { signal } = new AbortController()
-      await expect(textAt(url + path, undefined, { timeoutMs: 300, signal })).rejects.toThrow(why)
+      await expect(textAt(url + path, { timeoutMs: 300, signal })).rejects.toThrow(why)
       expect(Date.now() - asked).toBeLessThan(3000)
     } finally {
       clearInterval(collecting)
@@ -72,7 +77,7 @@ test.each([
 
 test('a request can be cancelled', async () => {
   const asking = new AbortController()
-  const told = textAt(`${url}/nothing`, undefined, { signal: asking.signal })
+  const told = textAt(`${url}/nothing`, { signal: asking.signal })
   asking.abort()
   await expect(told).rejects.toThrow(/abort/i)
 })

@@ -1,9 +1,6 @@
 import { z } from 'zod'
-import { clientUrl, type ClientTls, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import type { CallOptions } from './channel.ts'
-import { createPages, TimeoutError } from './pages.ts'
-import { tlsSource } from './tls-files.ts'
-import { createWay } from './way.ts'
+import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { TimeoutError } from './pages.ts'
 
 /**
  * Returns the cluster version as one member sees it, or `undefined` if the member does not answer. The cluster version
@@ -34,10 +31,4 @@ function versionIn(text: string): string | undefined {
   } catch {
     return undefined
   }
-}
-
-/** Returns the response to a `GET` request from the worker itself. For a member, use `EtcdCluster.get`. */
-export function textAt(url: string, tls: ClientTls | undefined, options: CallOptions): Promise<string> {
-  const pages = createPages(url, createWay(url), tls && tlsSource('', tls))
-  return pages.get(url, options).finally(() => pages.close())
 }

@@ -68,9 +68,11 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
   test('refuses a copy to a read-only disk before it changes anything', async () => {
     await sh('h4', 'mount -o remount,bind,ro /var/lib/etcd')
     const copying = acting.act('dir.copy', { from: 'h1', to: 'h4', exact: false }, 'refused')
-    await expect(copying.finally(() => sh('h4', 'mount -o remount,bind,rw /var/lib/etcd'))).rejects.toThrow(
-      /\/var\/lib\/etcd\S* on h4 cannot be written to/,
-    )
+    try {
+      await expect(copying).rejects.toThrow(/\/var\/lib\/etcd\S* on h4 cannot be written to/)
+    } finally {
+      await sh('h4', 'mount -o remount,bind,rw /var/lib/etcd')
+    }
   })
 
   test("takes the refusal of a host's own firewall for unknown, and asks on loopback where it can", async () => {
