@@ -69,6 +69,15 @@ tests:
       etcd.inspect: { members: [{ name: etcd-1 }, { name: etcd-2 }] }
     expect: { end: failed, message: would lose its quorum while a member is down, changes: [] }
 
+  - name: a cluster of one is asked for its downtime before it is restarted
+    given:
+      etcd.inspect: { members: [{ name: etcd-1, host: host-1, isLeader: true }] }
+    decide: [approve: consent]
+    expect:
+      changes:
+        - etcd.settings.try: { host: host-1 }
+        - service.restart: { host: host-1, alone: true }
+
   - name: one that needs a while is waited for
     given:
       members[etcd-1]/back:
