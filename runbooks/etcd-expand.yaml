@@ -76,7 +76,9 @@ steps:
     set:
       first: '${{ steps.before.members.filter(m, m.healthy)[0].name }}'
       firstHost: '${{ steps.before.members.filter(m, m.healthy)[0].host }}'
-      unreachable: '${{ steps.before.voters == 1 && steps.before.members[0].peerHost != steps.before.members[0].host }}'
+      unreachable: >-
+        ${{ steps.before.voters == 1 && (steps.before.members[0].peerHost != steps.before.members[0].host ||
+        steps.before.members[0].peerUrls.size() == 1 && steps.before.members[0].peerUrls[0].contains('//localhost:')) }}
 
   # The run ends here if a kubelet runs etcd and the inventory names another service manager.
   - name: '${{ vars.first }}: check that etcd on ${{ vars.firstHost }} can be stopped'
@@ -86,9 +88,8 @@ steps:
     onFailure: fail
 
   # The run checks all hosts before it adds the first member. If the only member still needs its real address,
-  # each host is checked later, when its member is added.
-  - if: '!vars.unreachable'
-    steps:
+  # the connections to it are checked later, when each member is added.
+  - steps:
       - forEach: steps.plan.steps
         as: turn
         steps:
@@ -102,13 +103,13 @@ steps:
                 host: '${{ turn.host }}',
                 joining: true,
                 matching: true,
-                without: '${{ steps.before.members.filter(m, !m.healthy).map(m, m.host) }}',
+                without: '${{ steps.before.members.filter(m, !m.healthy || vars.unreachable).map(m, m.host) }}',
               }
             onFailure: fail
           - name: '${{ turn.host }} can take a member'
             onFailure: fail
             assert:
-              - that: steps.check.problems.size() == 0
+              - that: '!has(steps.check.problems) || steps.check.problems.size() == 0'
                 else: "No member can run on ${{ turn.host }}: ${{ steps.check.problems.join(' ') }}"
 
   - id: consent

@@ -1,8 +1,6 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
-import { logInPlace } from '../../activities/etcd/config/logs-elsewhere.ts'
-import { readingContext } from '../../activities/execute/reading-context.ts'
 import { allocatePorts } from '../../lab/ports.ts'
 import { eventually } from '../support/etcd-processes.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
@@ -52,16 +50,6 @@ test.each([
   } finally {
     mend()
   }
-})
-
-test('a log in another directory than the inventory says is known beforehand', async () => {
-  const run = { id: 'run', key: 'run', runbook: 'test', hash: '' }
-  const context = await readingContext(at.environment, { run }, new AbortController().signal)
-  const where = { cluster: 'demo', host: 'h1' }
-  expect(await logInPlace.check(where, context)).toEqual({ is: 'yes' })
-  const mend = withLine('h1', 'ETCD_WAL_DIR=/var/lib/wal')
-  const answer = await logInPlace.check(where, context).finally(mend)
-  expect(answer).toEqual({ is: 'no', why: expect.stringContaining('keeps its log in /var/lib/wal') })
 })
 
 test('a member whose program is gone is not restarted', async () => {

@@ -1,5 +1,5 @@
 import type { EtcdLayout, StaticPodService } from '../../../dsl/inventory/inventory.ts'
-import { readConfig } from '../config/config-file.ts'
+import { textOnHost } from '../../host/look/text-on-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { isManifest, notWritten } from '../config/static-pod.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
@@ -190,7 +190,7 @@ export async function refuseStaticPod(
   { config }: Pick<EtcdLayout, 'config'>,
 ): Promise<void> {
   if (config.format === 'manifest') return
-  const text = await readConfig(host, { config }).catch(() => undefined)
+  const text = await textOnHost(host, config.path)
   if (text !== undefined && isManifest(text))
     throw new RefusedError(`${config.path} on ${host.name}: ${notWritten}`, {
       precondition: 'service-manager-right',

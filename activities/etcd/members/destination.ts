@@ -18,7 +18,7 @@ import { readMember, readSettings } from '../config/settings-on-host.ts'
 import { valuesOf } from '../settings/settings-text.ts'
 import { tlsPathsOnHost } from '../config/mounts.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
-import { startObstacles } from './start-obstacles.ts'
+import { startObstacles } from '../service/start-obstacles.ts'
 import { hostsOf } from '../client/pool.ts'
 
 export const destinationCheck = defineAction({

@@ -191,8 +191,9 @@ function wordsFor(change: Asked['change'], { view, name, host }: Turn): string {
   return `move ${who} from ${view.host} to ${host}, with the member down meanwhile`
 }
 
-function stateText({ healthy, reachable, isLearner, isLeader }: MemberView): string {
+function stateText({ healthy, reachable, serves, isLearner, isLeader }: MemberView): string {
   if (isLearner) return ' (a learner)'
+  if (!healthy && serves === 'unknown') return ' (its state is unknown)'
   if (!healthy) return reachable ? ' (not healthy)' : ' (dead)'
   return isLeader ? ' (the leader)' : ''
 }

@@ -12,14 +12,7 @@ import { isFenced } from '../managers/manager.ts'
 import { leavingFrom, whyNoQuorumLeft } from './left-behind.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { isStopped, serviceFacts, whyNotStopped } from '../managers/proof.ts'
-import {
-  comesBack,
-  nextStartSound,
-  onHosts,
-  runsAlready,
-  serviceInstalled,
-  serviceManagerRight,
-} from './preconditions.ts'
+import { comesBack, onHosts, runsAlready, serviceManagerRight, startPreconditions } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/text/text.ts'
@@ -167,7 +160,7 @@ export const serviceStart = defineAction({
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
   output: z.strictObject({ state: z.string().describe('Always "running"'), ...started }),
   timeoutMs: 180_000,
-  preconditions: [serviceManagerRight, serviceInstalled, nextStartSound],
+  preconditions: startPreconditions,
   foresees: ({ host }, model) => memberStarted(model, host),
   run: async (asked, context) => ({ state: 'running', ...(await startOn(asked, context)) }),
 })
@@ -196,7 +189,7 @@ export const serviceStartTogether = defineAction({
       .describe('The started members'),
   }),
   timeoutMs: 180_000,
-  preconditions: [onHosts(serviceManagerRight), onHosts(serviceInstalled), onHosts(nextStartSound)],
+  preconditions: startPreconditions.map(onHosts),
   foresees: ({ hosts }, model) => hosts.reduce(memberStarted, model),
   run: async ({ cluster, hosts, acknowledgeUnreachable: acknowledged, former }, context) => {
     const ends = await Promise.allSettled(

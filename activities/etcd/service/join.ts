@@ -14,7 +14,7 @@ import { attempt, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
-import { nextStartSound, serviceInstalled, serviceManagerRight } from './preconditions.ts'
+import { startPreconditions } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, type Where } from './stopping.ts'
 
@@ -76,7 +76,7 @@ export const serviceJoin = defineAction({
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 180_000,
   foresees: ({ host }, model) => memberStarted(model, host),
-  preconditions: [serviceManagerRight, serviceInstalled, logCreatable, dataFree, awaitsJoin, nextStartSound],
+  preconditions: [logCreatable, dataFree, awaitsJoin, ...startPreconditions],
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
     const { cluster, membership, verdict } = await plannedJoin(asked, context)

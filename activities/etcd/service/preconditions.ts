@@ -1,5 +1,6 @@
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../action/action.ts'
-import { allOf, type Answer, yes } from '../../common/answer.ts'
+import { allOf, yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { attempt } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
@@ -34,35 +35,66 @@ export function onHosts(
   }
 }
 
-/** The actions that change how etcd starts on a host. */
-const changeTheStart = [
-  ...['etcd.config.write', 'etcd.config.set', 'etcd.config.restore', 'service.enable'],
-  ...['etcd.certificates.put', 'etcd.certificates.restore', 'etcd.binary.switch', 'etcd.binary.restore'],
+const changeTheFiles = [
+  ...['etcd.config.set', 'etcd.config.restore', 'etcd.certificates.put', 'etcd.certificates.restore'],
+  ...['etcd.binary.match', 'etcd.binary.switch', 'etcd.binary.restore'],
 ]
+const changeTheStart = [...changeTheFiles, 'etcd.config.write', 'service.enable']
 
 const soundStart =
   'Nothing on the host breaks the next start of etcd: no force-new-cluster; no other name, directory or port than the member has; no setting that etcd refuses; no missing, unreadable or expired file; no fence, and no masked or changed unit.'
 
-/** Unlike the rest of a start, the service is not prepared by a run, unless the configuration is its unit or script. */
-function isOfService({ kind }: StartFinding, where: Where, context: ActionContext): boolean {
-  const { format } = placeOf(where, context).layout.config
-  return kind === 'service' && format !== 'unit' && format !== 'script'
+type Part = 'service' | 'files' | 'rest'
+
+/**
+ * Sorts a finding by what can mend it. Writing a member's configuration mends neither the service nor the files that it
+ * names, so those are known at the start of a run.
+ */
+function partOf({ kind, setting }: StartFinding, { config }: EtcdLayout): Part {
+  if (config.format === 'unit' || config.format === 'script') return 'rest'
+  if (kind === 'service' || (kind === 'force-new-cluster' && setting?.where !== config.path)) return 'service'
+  // The certificates of a static pod are made when its manifest is written.
+  if (kind === 'program' || (kind === 'certificate' && config.format !== 'manifest')) return 'files'
+  return kind === 'refused-setting' && !/^(name|initial-.*|.*-urls)$/.test(setting?.flag ?? '')
+    ? 'files'
+    : 'rest'
 }
 
-export const serviceInstalled: Precondition<Where> = {
-  name: 'service-installed',
-  requires: 'The service manager of the host can start etcd.',
-  inputs: ['cluster', 'host'],
-  check: (where, context) => mayStart(where, context, (finding) => isOfService(finding, where, context)),
-}
+const startsWith =
+  (part: Part): Precondition<Where>['check'] =>
+  async (where, context) => {
+    const { layout } = placeOf(where, context)
+    const findings = await sharedFindings(where, context)
+    const answer = isStartSound(findings.filter((finding) => partOf(finding, layout) === part))
+    return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
+  }
 
-export const nextStartSound: Precondition<Where> = {
-  name: 'next-start-sound',
-  requires: soundStart,
-  inputs: ['cluster', 'host'],
-  establishedBy: [...changeTheStart, 'dir.activate', 'dir.restore', 'dir.setAside'],
-  check: (where, context) => mayStart(where, context, (finding) => !isOfService(finding, where, context)),
-}
+/** What every start needs. */
+export const startPreconditions: readonly Precondition<Where>[] = [
+  serviceManagerRight,
+  {
+    name: 'service-installed',
+    requires:
+      'The service manager of the host can start etcd, and adds no force-new-cluster to its configuration.',
+    inputs: ['cluster', 'host'],
+    check: startsWith('service'),
+  },
+  {
+    name: 'start-files-sound',
+    requires:
+      'The program of etcd runs and accepts the settings, and its certificates are readable and valid.',
+    inputs: ['cluster', 'host'],
+    establishedBy: changeTheFiles,
+    check: startsWith('files'),
+  },
+  {
+    name: 'next-start-sound',
+    requires: soundStart,
+    inputs: ['cluster', 'host'],
+    establishedBy: [...changeTheStart, 'dir.activate', 'dir.restore', 'dir.setAside'],
+    check: startsWith('rest'),
+  },
+]
 
 export const restartSound: Precondition<Where> = {
   name: 'next-start-sound',
@@ -70,15 +102,6 @@ export const restartSound: Precondition<Where> = {
   inputs: ['cluster', 'host'],
   establishedBy: changeTheStart,
   check: async (where, context) => isStartSound(await nextStartFindings(context, where)),
-}
-
-async function mayStart(
-  where: Where,
-  context: ActionContext,
-  counts: (finding: StartFinding) => boolean,
-): Promise<Answer> {
-  const answer = isStartSound((await sharedFindings(where, context)).filter(counts))
-  return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
 }
 
 /** The reads that are under way, so that the preconditions of one step ask the host once. */

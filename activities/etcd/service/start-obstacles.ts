@@ -8,8 +8,8 @@ import { plannedConfig } from '../config/config-plan.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 import { peerUrlsFor } from '../config/member-urls.ts'
 import { configWritable } from '../config/preconditions.ts'
-import { nextStartFindings } from '../service/next-start.ts'
-import { findingText, type StartFindingKind } from '../service/start-finding.ts'
+import { nextStartFindings } from './next-start.ts'
+import { findingText, type StartFindingKind } from './start-finding.ts'
 
 interface Asked {
   readonly member: string
