@@ -370,7 +370,13 @@ describe('moving', () => {
     const { config, dataDir } = layoutOn(demo(), host)
     await act('service.stop', { host })
     cpSync(dataDir, `${dataDir}-other`, { recursive: true })
-    writeFileSync(config.path, `${readFileSync(config.path, 'utf8')}ETCD_DATA_DIR='${dataDir}-other'\n`)
+    const before = readFileSync(config.path, 'utf8')
+    writeFileSync(config.path, `${before}ETCD_DATA_DIR='${dataDir}-other'\n`)
+    await expect(act('service.start', { host })).rejects.toMatchObject(
+      failure('refused', /would use other data/),
+    )
+    // Only the shell knows this value, so the start is made.
+    writeFileSync(config.path, `${before}ETCD_DATA_DIR="$(echo '${dataDir}-other')"\n`)
     await expect(act('service.start', { host })).rejects.toMatchObject(
       failure('failed', /has its data in .*etcd-other .*It was stopped again\./),
     )

@@ -42,6 +42,7 @@ describeOnHosts('members on one machine', () => {
         }),
     })
     await world.lab.writeFile('h1', '/etc/systemd/system/etcd@.service', unit)
+    await sh('mkdir -p /etc/etcd')
     const members = places.slice(0, 3)
     for (const place of members) {
       const settings = {

@@ -51,22 +51,24 @@ describeOnHosts('members with URLs of their own', () => {
   }, 300_000)
   afterAll(() => world?.close(), 60_000)
 
-  async function isRefused(runbook: string, inputs: Readonly<Record<string, unknown>>, why: RegExp) {
+  /** Returns why a run was refused, and checks that it has changed nothing. */
+  async function refusalOf(runbook: string, inputs: Readonly<Record<string, unknown>>) {
     const before = await hostsFootprint(world)
-    expect(await failureMessage(await start(runbook, inputs))).toMatch(why)
+    const why = await failureMessage(await start(runbook, inputs))
     expect(await hostsFootprint(world)).toEqual(before)
+    return why
   }
 
   test('a left-over force-new-cluster ends a restart before it has changed anything', async () => {
     await sh('h2', `echo ETCD_FORCE_NEW_CLUSTER=true >>${file}`)
-    await isRefused('etcd-rolling-restart', {}, /force-new-cluster is set in \/etc\/etcd\/etcd\.env on h2/)
+    expect(await refusalOf('etcd-rolling-restart', {})).toMatch(
+      /force-new-cluster is set in \/etc\/etcd\/etcd\.env on h2/,
+    )
   })
 
   test('a member is not removed if its successor on the same host could not start', async () => {
     await sh('h2', `echo ETCD_QUOTA_BACKEND_BYTES=much >>${file}`)
-    await isRefused(
-      'etcd-replace-member',
-      { member: 'etcd-2', to: 'h2', inPlace: true },
+    expect(await refusalOf('etcd-replace-member', { member: 'etcd-2', to: 'h2', inPlace: true })).toMatch(
       /refuses ETCD_QUOTA/,
     )
     await sh('h2', `sed -i '/QUOTA/d' ${file}`)
@@ -76,9 +78,7 @@ describeOnHosts('members with URLs of their own', () => {
     const { inventory } = world.lab
     execFileSync('mount', ['--bind', '-o', 'ro', inventory, inventory])
     try {
-      await isRefused(
-        'etcd-migrate-node',
-        { member: 'etcd-1', to: 'h4' },
+      expect(await refusalOf('etcd-migrate-node', { member: 'etcd-1', to: 'h4' })).toMatch(
         /worker cannot: its file system is read-only/,
       )
     } finally {
