@@ -91,7 +91,8 @@ export const nameOrId = ({ name, id }: Pick<EtcdMember, 'name' | 'id'>): string 
 
 /**
  * Returns the host in the inventory that a member's peer URLs point to, or `undefined`. The scheme does not matter. A DNS
- * name that the inventory does not know stands for the host on which the inventory has this member.
+ * name that the inventory does not know stands for the host on which the inventory has this member. `localhost` does
+ * so only where no peer on another machine needs it.
  */
 export function hostOfPeer(
   cluster: Cluster,
@@ -101,9 +102,17 @@ export function hostOfPeer(
   const known = places.map((place) => hostAt(cluster, place, 'peerPort')).find((host) => host !== undefined)
   if (known !== undefined || !Object.hasOwn(cluster.members, name)) return known
   const host = cluster.members[name] ?? ''
-  const port = cluster.etcd[host]?.peerPort
-  return places.some((place) => place.port === port && isIP(place.address) === 0) ? host : undefined
+  const layout = cluster.etcd[host]
+  const mayBeLocal = Object.keys(cluster.members).length === 1 || isLoopback(layout?.address ?? '')
+  const isOwn = ({ address }: Place) => isIP(address) === 0 && (mayBeLocal || !isLoopback(address))
+  return places.some((place) => place.port === layout?.peerPort && isOwn(place)) ? host : undefined
 }
+
+/** Returns true if other machines cannot reach a member: all its peer URLs are loopback, and its host's address is not. */
+export const isLocalOnly = (cluster: Cluster, host: string, peerUrls: readonly string[]): boolean =>
+  peerUrls.length > 0 &&
+  peerUrls.flatMap(placeOf).every(({ address }) => isLoopback(address)) &&
+  !isLoopback(cluster.etcd[host]?.address ?? 'localhost')
 
 /** Returns true if a client URL can be that of a host: it has its port, and no address of another machine. */
 export function isClientUrlOf(cluster: Cluster, host: string, url: string): boolean {

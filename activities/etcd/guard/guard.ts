@@ -21,6 +21,7 @@ import {
   whyShared,
 } from './occupant.ts'
 import { quorumSeats, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
+import { isLocalOnly } from '../client/membership.ts'
 import { minorOf } from '../client/versions.ts'
 
 /**
@@ -245,6 +246,7 @@ export async function guardAddition(
   const why =
     undecided(seen)[0]?.why ??
     whyNoLearner(seen, learner) ??
+    whyOutOfReach(clusterNamed(context.inventory, cluster), seen) ??
     whyNotAdd(quorumSeats(seen.members), learner, seen.byName[seen.leader]?.version)
   if (why === undefined) return
   const unwell = seen.members.filter(({ id, healthy }) => id !== '' && !healthy).map(({ why }) => why)
@@ -269,6 +271,18 @@ export async function guardPromotion(
 function whyNoLearner({ version }: Inspection, learner: boolean): string | undefined {
   if (!learner || version === '' || minorOf(version) >= 4) return undefined
   return `etcd ${version} has no learners. Upgrade to 3.4 or newer first.`
+}
+
+/** Refuses while a member has only etcd's default peer URL, which the new member would take for itself. Pure. */
+export function whyOutOfReach(
+  cluster: Cluster,
+  { members }: Pick<Inspection, 'members'>,
+): string | undefined {
+  const local = members.find(({ host, peerUrls }) => isLocalOnly(cluster, host, peerUrls))
+  return (
+    local &&
+    `${local.name} has the peer URL ${local.peerUrls.join(', ')}, which no other host can reach. etcd-expand gives it its real address first.`
+  )
 }
 
 function undecided(seen: Inspection): readonly Refusal[] {

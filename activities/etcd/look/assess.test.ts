@@ -3,6 +3,7 @@ import { type Cluster, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { SeatFacts } from '../client/sweep.ts'
+import { whyOutOfReach } from '../guard/guard.ts'
 import { assess } from './assess.ts'
 
 const numbers = [1, 2, 3]
@@ -116,6 +117,7 @@ test.each<[urls: Partial<EtcdMember>, problem: RegExp | undefined]>([
   [{ peerUrls: ['https://10.0.0.1:2380'], clientUrls: ['https://10.0.0.1:2379'] }, undefined],
   [{ peerUrls: ['http://one.example:2380'], clientUrls: ['http://localhost:2379'] }, undefined],
   [{ peerUrls: ['http://10.0.0.9:2380'] }, /peer URL http:..10.0.0.9:2380, but/],
+  [{ peerUrls: ['http://localhost:2380'] }, /peer URL/],
   [{ peerUrls: ['http://one.example:2390'] }, /peer URL/],
   [{ peerUrls: ['http://h2:2380'] }, /peer URL .* of h2, but/],
   [{ peerUrls: ['http://10.0.0.1:2380', 'http://10.0.0.2:2380'] }, /peer URL .* of h2, but/],
@@ -123,4 +125,13 @@ test.each<[urls: Partial<EtcdMember>, problem: RegExp | undefined]>([
 ])('a member with %j', (urls, problem) => {
   const { problems } = look(['serves', 'serves', 'serves'], [{ ...entry(1), ...urls }, entry(2), entry(3)])
   expect(problems).toEqual(problem ? [expect.stringMatching(problem)] : [])
+})
+
+test("a single member may have etcd's default peer URL, until another one is to join", () => {
+  const single = { ...cluster, members: { m3: 'h3' } }
+  const seats = [seat(3, 'serves', [{ ...entry(3), peerUrls: ['http://localhost:2380'] }])]
+  const seen = assess({ cluster: single, at: {}, maxLag: 100, seats })
+  expect(seen.problems).toEqual([])
+  expect(whyOutOfReach(single, seen)).toMatch(/etcd-expand/)
+  expect(whyOutOfReach(cluster, look(['serves', 'serves', 'serves']))).toBeUndefined()
 })
