@@ -39,9 +39,11 @@ export function isPossible(drawn: Case): boolean {
 }
 
 /** Returns true if a careful operator would get on with the run, so that a refusal is wrong. */
-export const mustEndWell = ({ fault, procedure }: Case): boolean =>
-  procedure !== undefined &&
-  (fault === undefined ? procedure.recovers !== true : (fault.curedBy ?? []).includes(procedure.name))
+export function mustEndWell(drawn: Case): boolean {
+  const { fault, procedure } = drawn
+  if (procedure === undefined || procedure.mayRefuse?.(setupOf(drawn))) return false
+  return fault === undefined ? procedure.recovers !== true : (fault.curedBy ?? []).includes(procedure.name)
+}
 
 /** Returns case `number` of a seed, from 1. The entries take turns as the one that a case must have. */
 export function drawCase(seed: number, number: number): Case {
@@ -54,7 +56,7 @@ export function drawCase(seed: number, number: number): Case {
   const wantsUse = below(4) > 0
   const hasFault = faults.some((fault) => fault === due) || below(5) < 3
   for (let tries = 0; tries < 10_000; tries++) {
-    const more = new Set(Array.from({ length: 1 + below(3) }, () => oddities[below(oddities.length)]))
+    const more = new Set(Array.from({ length: 2 + below(5) }, () => oddities[below(oddities.length)]))
     const drawn = {
       oddities: oddities.filter((oddity) => oddity === due || more.has(oddity)),
       fault: hasFault ? choose(faults) : undefined,

@@ -51,6 +51,8 @@ export interface Procedure extends Entry {
   /** True if a person who chooses it asks for the state of the backup. */
   readonly goesBack?: true
   readonly needsBackup?: true
+  /** The set-ups in which it may refuse although there is no fault. */
+  readonly mayRefuse?: (setup: Setup) => boolean
   /** Returns true if the witness sees what a run that ended well has promised. */
   readonly achieved: (after: Sight, before: Sight, site: Site) => boolean | Promise<boolean>
 }

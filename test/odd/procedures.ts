@@ -27,6 +27,11 @@ const next = ({ version }: Setup): EtcdMinor =>
   (({ '3.4': '3.5', '3.5': '3.6', '3.6': '3.7', '3.7': '3.7' }) as const)[version]
 const previous = ({ version }: Setup): EtcdMinor => (version === '3.7' ? '3.6' : '3.5')
 
+/** The stop of one member ends the quorum. */
+const hasNoMargin = ({ size }: Setup): boolean => size < 3
+/** A single member may be stopped after a consent to the downtime. One of two need not. */
+const hasTwo = ({ size }: Setup): boolean => size === 2
+
 const onVictim = ({ victim, off }: Site) => ({
   member: victim.member,
   stable: '1s',
@@ -45,8 +50,7 @@ export const procedures: readonly Procedure[] = [
   {
     name: 'move',
     runbook: 'etcd-migrate-node',
-    // The member is away for a moment, and the others must be a quorum.
-    fits: ({ size }) => size >= 3,
+    mayRefuse: hasNoMargin,
     inputs: (site) => ({ member: site.victim.member, to: site.spare().host, stable: '1s' }),
     achieved: (after, before, site) =>
       allServe(after) &&
@@ -62,7 +66,7 @@ export const procedures: readonly Procedure[] = [
   {
     name: 'replace-in-place',
     runbook: 'etcd-replace-member',
-    fits: ({ size }) => size >= 3,
+    mayRefuse: hasNoMargin,
     inputs: (site) => ({ ...onVictim(site), to: site.victim.host, inPlace: true }),
     achieved(after, before, { victim }) {
       const id = at(after, victim)?.id
@@ -100,15 +104,14 @@ export const procedures: readonly Procedure[] = [
   {
     name: 'restart',
     runbook: 'etcd-rolling-restart',
-    // The restart of one of two members ends the quorum.
-    fits: ({ size }) => size !== 2,
+    mayRefuse: hasTwo,
     inputs: () => ({ soak: '1s' }),
     achieved: allRestarted,
   },
   {
     name: 'reconfigure',
     runbook: 'etcd-reconfigure',
-    fits: ({ size }) => size >= 3,
+    mayRefuse: hasTwo,
     inputs: () => ({ settings: ['max-txn-ops=300'], soak: '1s' }),
     async achieved(after, before, { witness, places }) {
       // The default allows 128 operations.
@@ -123,7 +126,8 @@ export const procedures: readonly Procedure[] = [
     name: 'upgrade',
     runbook: 'etcd-rolling-upgrade',
     decides: ['new version'],
-    fits: ({ version, size }) => version !== '3.7' && size !== 2,
+    fits: ({ version }) => version !== '3.7',
+    mayRefuse: hasTwo,
     shape: (setup) => setup.moreVersions.push(next(setup)),
     inputs: ({ lab, setup }) => ({ version: versionOf(lab, next(setup)), soak: '1s' }),
     achieved: allRun(next),
@@ -131,7 +135,8 @@ export const procedures: readonly Procedure[] = [
   {
     name: 'downgrade',
     runbook: 'etcd-downgrade',
-    fits: ({ version, size }) => version >= '3.6' && size >= 3,
+    fits: ({ version }) => version >= '3.6',
+    mayRefuse: hasNoMargin,
     shape: (setup) => setup.moreVersions.push(previous(setup)),
     inputs: ({ lab, setup }) => ({ version: versionOf(lab, previous(setup)), soak: '1s' }),
     achieved: allRun(previous),
@@ -139,7 +144,7 @@ export const procedures: readonly Procedure[] = [
   {
     name: 'maintenance',
     runbook: 'etcd-maintenance',
-    fits: ({ size }) => size !== 2,
+    mayRefuse: hasTwo,
     inputs: () => ({ members: 'all', keep: 0, soak: '1s' }),
     achieved: ({ alarms }) => alarms.length === 0,
   },
