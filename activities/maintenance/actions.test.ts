@@ -83,6 +83,10 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       await expect(lab.act('etcd.alarm.disarm')).rejects.toMatchObject(
         refused(/^NOSPACE was not disarmed.* uses \d+ % of its quota of 24 MiB/),
       )
+      expect((await lab.act('etcd.survey', { hash: false }))['next']).toMatchObject({
+        kind: 'run',
+        runbook: 'etcd-maintenance',
+      })
       // The guards allow to stop an unhealthy member, so this chooses a healthy one.
       const alarms = JSON.stringify((await lab.act('etcd.inspect', { hash: false }))['alarms'])
       const host = ['h1', 'h2', 'h3'].find((each) => !alarms.includes(each.replace('h', 'etcd-'))) ?? 'h1'

@@ -86,6 +86,8 @@ function adviceOnEnded(seen: Surveyed, { name, id }: MemberView, host: HostSeen)
     return replacement(seen, name, `${ended} ${host.host} has no data. Unless a disk is not mounted,`)
   if (host.memberId !== '' && host.memberId !== id)
     return replacement(seen, name, `${ended} Its data belongs to another member, so do not start it:`)
+  const stale = host.obstacles.find(({ kind }) => kind === 'stale-data')
+  if (stale) return replacement(seen, name, `${ended} ${stale.text} So`)
   const repair = adviceOnRepair(host)
   if (repair) return repair
   if (host.data === 'there' && host.memberId === '')

@@ -7,25 +7,15 @@ import { quotaAdvice } from './quota-advice.ts'
 import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
 
 /** Advice on full or fragmented databases, and on quotas. */
-export function adviceOnSpace({ cluster, etcd, databases, hosts }: Surveyed): readonly Advice[] {
-  const full = etcd.alarms.filter((alarm) => alarm.startsWith('NOSPACE'))
-  const worthwhile = databases.filter(({ worth }) => worth)
+export function adviceOnSpace(seen: Surveyed): readonly Advice[] {
+  const { databases, hosts } = seen
   const rooms = databases.map((database) => {
     const host = hosts.find(({ member }) => member === database.member)
     const freeBytes = host && host.freeBytes >= 0 ? { freeBytes: host.freeBytes } : {}
     return { ...database, host: host?.host ?? '', ...freeBytes }
   })
-  const text =
-    full.length > 0
-      ? `${cluster} accepts no writes: its database is full (${full.join(', ')}). etcd-maintenance compacts it, defragments each member and disarms the alarm.`
-      : `Much of the databases is not in use (${worthwhile.map((each) => `${each.member}: ${bytesText(reclaimableBytes(each))} of ${bytesText(each.sizeBytes)}`).join(', ')}): etcd-maintenance frees it.`
-  // The default keeps so many revisions that it may free nothing.
-  const maintenance: Advice =
-    full.length > 0
-      ? { runbook: 'etcd-maintenance', text, inputs: worthwhile.length > 0 ? {} : { keep: '0' } }
-      : { runbook: 'etcd-maintenance', text, inputs: {}, upkeep: true }
   return [
-    ...(full.length > 0 || worthwhile.length > 0 ? [maintenance] : []),
+    ...maintenance(seen),
     ...quotaAdvice(rooms).map(({ text: advice, quotaBytes }) => ({
       ...(advice.includes('etcd-reconfigure') && { runbook: 'etcd-reconfigure' }),
       text: advice,
@@ -33,6 +23,40 @@ export function adviceOnSpace({ cluster, etcd, databases, hosts }: Surveyed): re
       ...(quotaBytes !== undefined && { inputs: { settings: `quota-backend-bytes=${quotaBytes}` } }),
     })),
   ]
+}
+
+/** `etcd.alarm.disarm` refuses above this part of the quota. */
+const nearlyFull = 0.9
+
+function maintenance({ cluster, etcd, databases, isCompacted }: Surveyed): readonly Advice[] {
+  const runbook = 'etcd-maintenance'
+  const alarms = etcd.alarms.filter((alarm) => alarm.startsWith('NOSPACE'))
+  const worthwhile = databases.filter(({ worth }) => worth)
+  const unused = worthwhile.map(
+    (each) => `${each.member}: ${bytesText(reclaimableBytes(each))} of ${bytesText(each.sizeBytes)}`,
+  )
+  if (alarms.length === 0) {
+    const text = `Much of the databases is not in use (${unused.join(', ')}): etcd-maintenance frees it.`
+    return unused.length === 0 ? [] : [{ runbook, inputs: {}, text, upkeep: true }]
+  }
+  const full = `${cluster} accepts no writes: its database is full (${alarms.join(', ')}).`
+  const cure = `${full} etcd-maintenance compacts it, defragments each member and disarms the alarm.`
+  const isInUse = databases.some(
+    ({ inUseBytes, quotaBytes }) => quotaBytes > 0 && inUseBytes > nearlyFull * quotaBytes,
+  )
+  if (!isInUse) return [{ runbook, inputs: {}, text: cure }]
+  // The default keeps so many revisions that it may free nothing.
+  const inputs = { keep: '0' }
+  if (!isCompacted)
+    return [
+      {
+        runbook,
+        inputs,
+        text: `${cure} With keep=0 no old revision stays, and clients that watch have to list again.`,
+      },
+    ]
+  const text = `${full} It has no old revisions left. Delete keys, which etcd still allows, or raise quota-backend-bytes and restart the members one by one. Then etcd-maintenance disarms the alarm.`
+  return [{ runbook, inputs, text, afterRepair: true }]
 }
 
 /** Advice on versions that differ, have known faults or are installed but do not run, and on the number of members. */

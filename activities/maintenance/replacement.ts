@@ -50,6 +50,7 @@ function destination({ hosts, etcd, ways }: Surveyed, own: HostSeen | undefined)
   const connected = sparesOf(hosts).filter(
     ({ host }) => !ways.some(({ from, to, state }) => from === host && serving.has(to) && state === 'closed'),
   )
-  const isSound = own?.reachable === true && !own.obstacles.some(({ breaks }) => breaks)
+  const isSound =
+    own?.reachable === true && !own.obstacles.some(({ breaks, kind }) => breaks && kind !== 'stale-data')
   return connected.find(({ version }) => version === etcd.version) ?? (isSound ? own : connected[0])
 }

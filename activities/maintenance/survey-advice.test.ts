@@ -596,3 +596,18 @@ test.each<[string, Sample, NextStep['kind'], string, RegExp?]>([
   expect([next.kind, next.command.replace('quorate run ', '')]).toEqual([kind, command])
   expect(next.text).toMatch(text)
 })
+
+const filled = { etcd: { alarms: ['NOSPACE on etcd-1'] }, database: { 'etcd-1': { inUseBytes: 2 * GiB } } }
+
+test.each<[string, Sample, NextStep['kind'], string]>([
+  ['old revisions may fill the database', filled, 'run', 'etcd-maintenance -c demo -i keep=0'],
+  ['none are left', { ...filled, isCompacted: true }, 'person', 'etcd-maintenance -c demo -i keep=0'],
+  [
+    'a newer copy of its data exists',
+    oneDown({ ...stopped, ...obstacle('stale-data') }),
+    'run',
+    `${replace}h4`,
+  ],
+])('a command that would fail is not advised: %s', (_situation, sample, kind, command) =>
+  expect(advise(sample).next).toMatchObject({ kind, command: `quorate run ${command}` }),
+)

@@ -7,7 +7,9 @@ import type { DatabaseSeen, HostSeen, Surveyed, Way } from './survey-view.ts'
  * Describes a survey for tests: the members etcd-1, etcd-2 … on h1, h2 …, then spares. The first member is the leader. All
  * are healthy except for the given changes.
  */
-export interface Sample extends Partial<Pick<Surveyed, 'quorum' | 'moves' | 'controlPlane' | 'unknown'>> {
+export interface Sample extends Partial<
+  Pick<Surveyed, 'quorum' | 'moves' | 'isCompacted' | 'controlPlane' | 'unknown'>
+> {
   readonly members?: number
   readonly spares?: number
   readonly member?: Readonly<Record<string, Partial<MemberView>>>
@@ -70,6 +72,7 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
     hosts,
     ways,
     quorum: sample.quorum ?? { lost: isLed ? 'no' : 'yes', why: '', recoverable: !isLed },
+    isCompacted: sample.isCompacted ?? false,
     moves: sample.moves ?? [],
     controlPlane: sample.controlPlane ?? { planes: [], stopped: [] },
     unknown: sample.unknown ?? [],

@@ -4,6 +4,7 @@ import { attempt } from '../common/failure.ts'
 import { layoutOn } from '../common/look-up.ts'
 import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
 import type { Inspection } from '../etcd/look/inspection.ts'
+import { refuseSecondInstance } from '../etcd/service/never-on-both.ts'
 import { nextStartFindings } from '../etcd/service/next-start.ts'
 import { findingText, type StartFinding } from '../etcd/service/start-finding.ts'
 import { logApart } from '../host/files/names.ts'
@@ -33,12 +34,16 @@ export async function examineStart(
       nextStartFindings(context, { cluster: cluster.name, host: before.host }),
       podKeepsDataInPlace(host, layout),
     ])
-    const [present, ofFindings] = await Promise.all([
+    const [present, stale, ofFindings] = await Promise.all([
       isSilent && seen.service !== 'running' ? presentCauses(host, layout, seen, findings) : [],
+      isSilent && seen.service !== 'running' && etcd.quorumLives === 'yes' && seen.memberId !== ''
+        ? staleData(context, cluster.name, before.host)
+        : [],
       Promise.all(findings.filter(isObstacle).map((finding) => obstacleOf(host, finding))),
     ])
     const obstacles = [
       ...present,
+      ...stale,
       ...(podData.is === 'no' ? [breaking('other-data', podData.why)] : []),
       ...ofFindings.filter(({ kind }) => !present.some((each) => each.kind === kind)),
     ]
@@ -56,6 +61,19 @@ export async function examineStart(
 const isObstacle = ({ kind, severity }: StartFinding): boolean => kind !== 'fence' && severity !== 'unknown'
 
 const breaking = (kind: string, text: string, script = ''): Obstacle => ({ kind, breaks: true, text, script })
+
+/** Asks the guard of `service.start`, so that a start that it refuses is not advised. */
+async function staleData(
+  context: ActionContext,
+  cluster: string,
+  host: string,
+): Promise<readonly Obstacle[]> {
+  const allowed = await attempt(() => refuseSecondInstance(context, { cluster, host }))
+  const why = 'why' in allowed ? /its data is stale: .*?\)\./.exec(allowed.why)?.[0] : undefined
+  return why === undefined
+    ? []
+    : [breaking('stale-data', `etcd must not be started on ${host}, because ${why}`)]
+}
 
 async function obstacleOf(host: RemoteHost, finding: StartFinding): Promise<Obstacle> {
   const { kind, severity, setting } = finding

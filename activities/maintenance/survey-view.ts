@@ -169,6 +169,8 @@ export interface Surveyed {
   readonly moves: readonly Move[]
   /** Hosts on which a kubelet runs a control plane, and those on which a run has stopped it. */
   readonly controlPlane: { readonly planes: readonly string[]; readonly stopped: readonly string[] }
+  /** True if the database is full and is known to have no old revisions left. */
+  readonly isCompacted: boolean
   /** The checks that failed. */
   readonly unknown: readonly string[]
 }

@@ -6,6 +6,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { assess } from '../etcd/look/assess.ts'
 import { inspectCluster } from '../etcd/look/inspect.ts'
 import type { Inspection } from '../etcd/look/inspection.ts'
+import { EtcdError } from '../etcd/client/errors.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { attempt, InputError } from '../common/failure.ts'
 import { expiryOf } from '../host/look/judge-certificate.ts'
@@ -53,10 +54,11 @@ export const survey = defineAction({
       ownCertificates(cluster),
     ])
     const { etcd, databases } = members
-    const [examined, quorum, controlPlane] = await Promise.all([
+    const [examined, quorum, controlPlane, isCompacted] = await Promise.all([
       Promise.all(hosts.map(({ seen }) => examineStart(context, cluster, seen, etcd))),
       members.unknown.length > 0 ? unasked(members.unknown) : quorumOf(context, cluster, etcd),
       controlPlaneOf(context, cluster, etcd),
+      isFullWithoutHistory(context, name, etcd),
     ])
     const seen = examined.map((each) => each.seen)
     const facts = {
@@ -68,7 +70,7 @@ export const survey = defineAction({
       moves: await findMoves(context, cluster, { etcd, hosts: seen }),
       unknown: [members, own, ...hosts, ...examined].flatMap(({ unknown }) => unknown),
     }
-    const found = { ...facts, cluster: name, quorum, controlPlane }
+    const found = { ...facts, cluster: name, quorum, controlPlane, isCompacted }
     const advice = adviceFor(found, (host, script) => sshLine(context.inventory, host, script))
     return {
       summary: summaryOf(found),
@@ -111,6 +113,26 @@ async function controlPlaneOf(
   if (!hasPods && cluster.after.kubeApiserver.length === 0 && etcd.quorumLives === 'yes')
     return { planes: [], stopped: [] }
   return controlPlaneOutput.parse(await kubernetesInspect.prepare({ cluster: cluster.name }).run(context))
+}
+
+async function isFullWithoutHistory(
+  context: ActionContext,
+  name: string,
+  etcd: Inspection,
+): Promise<boolean> {
+  const host = etcd.byName[etcd.leader]?.host ?? ''
+  if (host === '' || etcd.revision < 2 || !etcd.alarms.some((alarm) => alarm.startsWith('NOSPACE')))
+    return false
+  try {
+    await context
+      .cluster(name)
+      .endpoint(host)
+      .key(Buffer.from('quorate'), etcd.revision - 1, { signal: context.signal })
+    return false
+  } catch (error) {
+    if (error instanceof EtcdError) return error.code === 'compacted'
+    throw error
+  }
 }
 
 interface MembersSeen {

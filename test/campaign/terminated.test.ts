@@ -1,10 +1,16 @@
 import { rmSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { afterEach, expect, test } from '@jest/globals'
+import { createEnvironment } from '../../activities/action/environment.ts'
+import { unrecorded } from '../../activities/action/record.ts'
+import { readInventory } from '../../dsl/inventory/inventory-file.ts'
+import { actionRunner } from '../support/lab-actions.ts'
 import { followUntilHealthy } from '../support/follow-advice.ts'
 import { terminateAtNextChange } from '../support/terminate.ts'
 import { untilSound } from '../support/membership.ts'
 import {
   type Inputs,
+  inventoryText,
   jobsOf,
   leaderNow,
   startRun,
@@ -92,24 +98,50 @@ test('a restart', async () => {
   expect(advised.filter((runbook) => runbook !== 'etcd-start-members')).toEqual([])
 }, 600_000)
 
+/** Stops all members, and leaves only the first one its data. Returns its host. */
+async function loseQuorum(): Promise<string> {
+  await untilSound(world, 3)
+  const [survivor = '', ...others] = Object.values(whoIsWhere(world).hosts)
+  for (const host of [...others, survivor]) await world.lab.run(host, 'etcd-stop')
+  for (const host of others) rmSync(world.lab.host(host).layout.dataDir, { recursive: true })
+  return survivor
+}
+
+async function followKeeping(keys: number): Promise<readonly string[]> {
+  const steps = await followUntilHealthy(world)
+  await untilSound(world, 3)
+  expect((await withClient(world, (client) => client.keys('round/', 100))).keys).toHaveLength(keys)
+  return steps.map(({ runbook }) => runbook)
+}
+
 test('a restore from a survivor', async () => {
   world = await startWorld()
   const done = new Set<string>()
-  const advised = new Set<string>()
-  for (let round = 0; ; round++) {
+  for (let round = 1; ; round++) {
     await withClient(world, (client) => client.putAll([[`round/${round}`, 'kept']]))
-    await untilSound(world, 3)
-    const [survivor = '', ...others] = Object.values(whoIsWhere(world).hosts)
-    for (const host of [...others, survivor]) await world.lab.run(host, 'etcd-stop')
-    for (const host of others) rmSync(world.lab.host(host).layout.dataDir, { recursive: true })
+    await loseQuorum()
     if (!(await terminateAtNext('etcd-restore-survivor', { approved: true, ...quick }, done))) break
-    const steps = await followUntilHealthy(world).catch((error: Error) => {
+    await followKeeping(round).catch((error: Error) => {
       throw new Error(`Terminated at ${[...done].at(-1)}: ${error.message}`)
     })
-    for (const step of steps) advised.add(step.runbook)
-    await untilSound(world, 3)
-    const { keys } = await withClient(world, (client) => client.keys('round/', 100))
-    expect(keys).toHaveLength(round + 1)
   }
-  expect([...advised]).toEqual(expect.arrayContaining(['etcd-put-back-data', 'etcd-recover']))
+  expect(done.size).toBeGreaterThan(10)
 }, 1_800_000)
+
+// The next step follows so soon that a termination seldom leaves this state.
+test('a restore that has only set the survivor aside', async () => {
+  world = await startWorld()
+  await withClient(world, (client) => client.putAll([['round/1', 'kept']]))
+  const host = await loseQuorum()
+  const file = world.lab.inventory
+  const read = readInventory({ file, text: inventoryText(world), baseDirectory: dirname(file), home: '/' })
+  if (!read.ok) throw new Error(JSON.stringify(read.problems))
+  const environment = createEnvironment({ loadInventory: async () => read.value, record: unrecorded })
+  try {
+    const act = actionRunner(environment)
+    for (const action of ['service.disable', 'dir.setAside']) await act(action, { host }, { quorum: 'lost' })
+  } finally {
+    await environment.close()
+  }
+  expect(await followKeeping(1)).toEqual(['etcd-put-back-data', 'etcd-recover'])
+}, 300_000)

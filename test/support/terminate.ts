@@ -6,9 +6,6 @@ import { type Started, until } from './world.ts'
 /** Returns a line for each job of a run on the hosts. That of a job that has not ended ends with `runs`. */
 type Jobs = (runKey: string) => readonly string[] | Promise<readonly string[]>
 
-/** The state of a pending activity that no worker has taken yet. */
-const SCHEDULED = 1
-
 /**
  * Terminates a run when it begins a change that is not in `done`, and adds that step to it. Waits until the hosts are at
  * rest. Returns false if the run ended first.
@@ -24,9 +21,6 @@ export async function terminateAtNextChange(run: Started, done: Set<string>, job
       const step = String(request['step']).replaceAll(/\[[^\]]*\]/g, '[]')
       if (done.has(step)) continue
       done.add(step)
-      const hasBegun = async () =>
-        !(await run.handle.describe()).raw.pendingActivities?.some(({ state }) => Number(state) === SCHEDULED)
-      await until(`${step} to begin`, hasBegun, 30_000, 10)
       await run.handle.terminate(`at ${step}`).catch(() => undefined)
       await untilAtRest(() => jobs(String(recordOf(request['run'])['key'])))
       return true

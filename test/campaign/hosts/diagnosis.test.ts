@@ -3,7 +3,7 @@ import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } f
 import { followUntilHealthy, nextStep } from '../../support/follow-advice.ts'
 import { untilSound } from '../../support/membership.ts'
 import { terminateAtNextChange } from '../../support/terminate.ts'
-import { until, whileWriting } from '../../support/world.ts'
+import { putBallast, until, whileWriting } from '../../support/world.ts'
 
 /** etcd-inspect reads from the journal why members died under systemd, and its advice brings them back. */
 describeOnHosts('the diagnosis', () => {
@@ -33,9 +33,9 @@ describeOnHosts('the diagnosis', () => {
 
   test('full disks: the first advice is to make room, and nothing is lost', async () => {
     const hosts = ['h1', 'h2', 'h3']
-    for (const host of hosts) await world.lab.stopEtcd(host)
     for (const host of hosts) await world.lab.fillDisk(host)
-    await Promise.all(hosts.map(startFailing))
+    // etcd runs on until its database has to grow.
+    await expect(putBallast(world, 32 * 2 ** 20)).rejects.toThrow(/./)
     const full = await nextStep(world)
     expect(full).toMatchObject({ kind: 'person', host: 'h1' })
     expect(full.text).toMatch(/its database has [1-9].*no space left on device.* Make room first/)
