@@ -112,9 +112,12 @@ export const adviceOnFullDisks = (seen: Surveyed): readonly Advice[] =>
   disks(seen).filter(({ upkeep }) => !upkeep)
 
 /** Returns true if etcd cannot allocate another segment of its log. */
-export function isFull({ freeBytes, logFreeBytes }: HostSeen): boolean {
-  return [freeBytes, logFreeBytes].some((bytes) => bytes >= 0 && bytes < segmentBytes)
+export function isFull(host: HostSeen): boolean {
+  return [host.freeBytes, host.logFreeBytes].some((bytes) => bytes >= 0 && bytes < leastBytes(host))
 }
+
+/** An etcd that ends may give up the segment that it has allocated ahead, and needs that room again at its start. */
+const leastBytes = ({ lastStart }: HostSeen): number => (lastStart.cause === 'noSpace' ? 2 : 1) * segmentBytes
 
 /** Returns advice on disks that are nearly full, because etcd dies on a full disk. */
 function disks({ hosts, databases, etcd }: Surveyed): readonly Advice[] {
@@ -124,7 +127,7 @@ function disks({ hosts, databases, etcd }: Surveyed): readonly Advice[] {
     const database = databases.find((each) => each.member === member)?.sizeBytes ?? seen.databaseBytes
     const size = database < 0 ? '' : ` (its database has ${bytesText(database)})`
     const short = [
-      isShort(freeBytes, diskBytes, Math.max(segmentBytes, 2 * database)) &&
+      isShort(freeBytes, diskBytes, Math.max(leastBytes(seen), 2 * database)) &&
         `${bytesText(freeBytes)} of ${bytesText(diskBytes)} free where ${member} keeps its data${size}: etcd dies on a full disk, and there is no room for a defragmentation or a backup.`,
       isShort(logFreeBytes, logDiskBytes, 2 * segmentBytes) &&
         `${bytesText(logFreeBytes)} of ${bytesText(logDiskBytes)} free where ${member} keeps its write-ahead log: etcd dies on a full disk.`,

@@ -512,6 +512,13 @@ test.each<[string, Sample, NextStep['kind'], string, RegExp?]>([
   ['they were given back', oneDown(died('permission denied', 'stopped', 2)), 'run', start],
   ['its port is taken', oneDown({ ...died('address already in use'), ...obstacle('port') }), 'person', ''],
   ['its port is free again', oneDown(died('address already in use')), 'run', start],
+  [
+    'its end has freed one segment',
+    oneDown({ ...died('no space left on device'), freeBytes: 62 * MiB }),
+    'person',
+    '',
+    /Make room first/,
+  ],
   ['room was made', oneDown(died('no space left on device', 'stopped', 2)), 'run', start],
   [
     'the inventory looks elsewhere',

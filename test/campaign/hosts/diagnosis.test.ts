@@ -36,10 +36,18 @@ describeOnHosts('the diagnosis', () => {
     for (const host of hosts) await world.lab.fillDisk(host)
     // etcd runs on until its database has to grow.
     await expect(putBallast(world, 32 * 2 ** 20)).rejects.toThrow(/./)
-    const full = await nextStep(world)
-    expect(full).toMatchObject({ kind: 'person', host: 'h1' })
-    expect(full.text).toMatch(/its database has [1-9].*no space left on device.* Make room first/)
-    for (const host of hosts) await world.lab.freeDisk(host)
+    try {
+      const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
+      expect(outputs['next']).toMatchObject({
+        kind: 'person',
+        text: expect.stringMatching(/Make room first/),
+      })
+      expect(outputs['advice']).toContainEqual(
+        expect.stringMatching(/its database has [1-9].*no space left on device.* Make room first/),
+      )
+    } finally {
+      for (const host of hosts) await world.lab.freeDisk(host)
+    }
     await until('etcd-inspect to see the room', async () => (await nextStep(world)).kind !== 'person')
     await followUntilHealthy(world)
     await untilSound(world, 3)
