@@ -78,7 +78,7 @@ async function enableAfterRollback(): Promise<void> {
   const host = world.lab.members[second] ?? ''
   expect(await world.lab.run(host, ['sh', '-c', wrong])).toMatchObject({ code: 0 })
   const { failure, offers } = await waitingOf(run)
-  expect(failure.message).toMatch(/private key does not match public key.*does not match its key/s)
+  expect(failure.message).toMatch(/private key does not match public key|is not the key of its certificate/)
   expect(offers).toContain('rollback')
   await decide(run, 'rollback', 'the key of another')
   expect(await failureOf(run)).toMatchObject({ type: 'RunRolledBack' })

@@ -74,8 +74,8 @@ describeOnHosts('services on real hosts', () => {
       'h4',
       {
         start: 'systemctl start etcd.service',
-        crashing: 'mv /opt/etcd/current /opt/etcd/away',
-        repaired: 'mv /opt/etcd/away /opt/etcd/current',
+        crashing: 'echo ETCD_LOG_OUTPUTS=/nowhere/etcd.log >>/etc/etcd/etcd.env',
+        repaired: 'sed -i /nowhere/d /etc/etcd/etcd.env',
         startsAtBoot: true,
         fence: 'up',
       },
@@ -150,9 +150,7 @@ describeOnHosts('services on real hosts', () => {
       await act('service.disable', { host })
       expect(await status(host)).toMatchObject({ state: 'stopped', fence: kind.fence })
       expect((await sh(host, kind.start)).code).not.toBe(0)
-      await expect(act('service.start', { host })).rejects.toMatchObject(
-        failed(/fenced on this host|disabled on this host/),
-      )
+      await expect(act('service.start', { host })).rejects.toThrow(/etcd is fenced on|disabled on this host/)
       await lab.kill(host)
       await lab.boot(host)
       await eventually(async () => expect(await status(host)).toMatchObject({ fence: kind.fence }))
@@ -185,15 +183,18 @@ describeOnHosts('services on real hosts', () => {
       await healthy()
     })
 
-    test('the failure contains the error of etcd and an explanation', async () => {
+    test('the failure contains the error of etcd', async () => {
       await act('service.stop', { host })
       await sh(
         host,
         'mv /etc/etcd/pki/peer.key /etc/etcd/pki/away.key; cp /etc/etcd/pki/server.key /etc/etcd/pki/peer.key; chown etcd:etcd /etc/etcd/pki/peer.key',
       )
+      await expect(act('service.start', { host })).rejects.toThrow(/is not the key of its certificate/)
+      // Only etcd finds out that this is no key.
+      await sh(host, 'echo no key >/etc/etcd/pki/peer.key')
       const starting = act('service.start', { host })
       if (host === 'sv') await expect(starting).rejects.toThrow(/crashed/)
-      else await expect(starting).rejects.toThrow(/private key does not match public key.*own key/s)
+      else await expect(starting).rejects.toThrow(/failed to find any PEM data in key input/)
       await sh(host, 'mv /etc/etcd/pki/away.key /etc/etcd/pki/peer.key')
       await act('service.stop', { host })
       await act('service.start', { host })
