@@ -6,7 +6,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { encryptedTo } from './age.ts'
 import type { Manifest } from './manifest.ts'
 import { loginReadable } from './etcdctl-access.ts'
-import { backupSource, backupStore, canTakeOn, recipientsValid } from './preconditions.ts'
+import { backupSource, backupStore, recipientsValid } from './preconditions.ts'
 import { sendFile } from './send-file.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
 import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
@@ -16,7 +16,7 @@ import { attempt, RefusedError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { findJobFunction } from '../host/ssh/job-script.ts'
-import { jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
+import { JobFailed, jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { inspectWithData } from '../etcd/look/as-it-is.ts'
 import type { Inspection, MemberView } from '../etcd/look/inspection.ts'
@@ -25,7 +25,7 @@ import { wrongMembers } from '../etcd/look/judge-data.ts'
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in the backup directory of the inventory, or else in backups/ in the host's work directory. A backup for another host, or one to encrypt with age, passes through the worker's memory and never its disk. Writes a manifest beside the backup.",
+  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in the backup directory of the inventory, or else in backups/ in the host's work directory. A backup for another host, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -41,7 +41,9 @@ export const backup = defineAction({
     revision: z.int().describe('Revision of the snapshot'),
     keys: z
       .int()
-      .describe('Number of keys at that revision; -1 if it was compacted before they were counted'),
+      .describe(
+        'Number of keys at that revision; -1 if they could not be counted, such as after a compaction',
+      ),
     hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
     kvHash: z
       .string()
@@ -67,16 +69,19 @@ export const backup = defineAction({
     // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
-    const member = await sourceOf(context, cluster, seen, { avoid, differing })
-    const place = placeFor(context, cluster, member.host)
-    const staying = place.host === member.host && encrypt === undefined
-    const taken = await takeSnapshot(context, {
-      cluster,
-      host: member.host,
-      dbSizeBytes: member.dbSizeBytes,
-      prefix: name,
-      tag: tagOf(context),
-      directory: staying ? place.directory : ownDirectory(context.host(member.host)),
+    const sources = await sourcesOf(context, seen, { avoid, differing })
+    const { member, place, staying, taken } = await fromFirstAble(sources, seen, async (source) => {
+      const at = placeFor(context, cluster, source.host)
+      const stays = at.host === source.host && encrypt === undefined
+      const snapshot = await takeSnapshot(context, {
+        cluster,
+        host: source.host,
+        dbSizeBytes: source.dbSizeBytes,
+        prefix: name,
+        tag: tagOf(context),
+        directory: stays ? at.directory : ownDirectory(context.host(source.host)),
+      })
+      return { member: source, place: at, staying: stays, taken: snapshot }
     })
     const { backups } = await findBackups(context, name, [place])
     const file = encrypt ? `${basename(taken.path)}.age` : basename(taken.path)
@@ -116,15 +121,14 @@ function encryption({ backup: store }: Cluster) {
 }
 
 /**
- * Chooses a healthy voter with the right data: a follower before the leader, then by lag and name, on a host that can take it. A retry chooses the
- * host that already has the job of the first try. Throws `RefusedError` if there is no such voter.
+ * Returns the healthy voters with the right data: followers before the leader, then by lag and name. A host that already
+ * has the job of an earlier try comes first.
  */
-async function sourceOf(
+async function sourcesOf(
   context: ActionContext,
-  cluster: Cluster,
   seen: Inspection,
   { avoid, differing }: { readonly avoid: string; readonly differing: readonly string[] },
-): Promise<MemberView> {
+): Promise<readonly MemberView[]> {
   const able = seen.members
     .filter(
       (member) =>
@@ -136,13 +140,24 @@ async function sourceOf(
   const begun = await Promise.all(
     able.map(({ host }) => attempt(() => hasJob(context.host(host), jobKey(context)))),
   )
-  const earlier = able.find((_, at) => begun[at] && 'value' in begun[at] && begun[at].value)
-  if (earlier) return earlier
+  const ranks = begun.map((answer) => ('why' in answer ? 2 : answer.value ? 0 : 1))
+  return [0, 1, 2].flatMap((rank) => able.filter((_, at) => ranks[at] === rank))
+}
+
+/** Takes the snapshot from the first member whose host has the program and the room. Throws `RefusedError` if none has. */
+async function fromFirstAble<Taken>(
+  sources: readonly MemberView[],
+  seen: Inspection,
+  take: (member: MemberView) => Promise<Taken>,
+): Promise<Taken> {
   const reasons: string[] = []
-  for (const member of able) {
-    const answer = await canTakeOn(context, cluster, member.host, member.dbSizeBytes)
-    if (answer.is === 'yes') return member
-    reasons.push(answer.why)
+  for (const member of sources) {
+    try {
+      return await take(member)
+    } catch (error) {
+      if (!(error instanceof JobFailed) || error.code !== 80) throw error
+      reasons.push(`On ${member.host}, ${error.said.split('\n').at(-1)}.`)
+    }
   }
   throw new RefusedError(
     `There is no healthy member to take a backup from. ${[...reasons, ...seen.problems].join(' ')}`,

@@ -1,12 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../common/answer.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
-import { hostFacts } from '../host/look/facts.ts'
 import { hasRoom } from '../host/look/room.ts'
 import { encryptedTo } from './age.ts'
-import { etcdctlAccess } from './etcdctl-access.ts'
 import { ownDirectory } from './store.ts'
 
 interface OfCluster {
@@ -30,25 +29,33 @@ const startingActions = ['service.start', 'service.startTogether', 'service.join
 /** Which members are healthy, and how large they are, the action finds out when it chooses one. */
 export const backupSource: Precondition<OfCluster & { readonly avoid: string }> = {
   name: 'backup-source',
-  requires:
-    'A healthy voter has etcdctl and its certificates on its host, and a writable directory with room for the snapshot.',
+  requires: 'A healthy voter has etcdctl on its host, and a writable directory with room for the snapshot.',
   inputs: ['cluster', 'avoid'],
   establishedBy: startingActions,
   onAnyHost: true,
   check: async ({ cluster: name, avoid }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const hosts = Object.values(cluster.members).filter((host) => host !== avoid)
-    const answers = hosts.map((host) => canTakeOn(context, cluster, host, 0))
-    // One host is enough, so a silent one holds nothing up.
-    const able = answers.map(async (answer) =>
-      (await answer).is === 'yes' ? yes : Promise.reject(new Error()),
-    )
-    return Promise.any(able).catch(async () =>
-      hosts.length === 0
-        ? no('There is no member to take a backup from.')
-        : allOf(await Promise.all(answers)),
-    )
+    return hosts.length === 0
+      ? no('There is no member to take a backup from.')
+      : anyCanTake(context, cluster, hosts)
   },
+}
+
+/** One host is enough. The next one is asked when one cannot, or has been silent for two seconds. */
+async function anyCanTake(
+  context: ActionContext,
+  cluster: Cluster,
+  hosts: readonly string[],
+): Promise<Answer> {
+  const answers: Promise<Answer>[] = []
+  for (const host of hosts) {
+    const answer = canTakeOn(context, cluster, host)
+    answers.push(answer)
+    if ((await Promise.race([answer, sleep(2000, undefined, { ref: false })]))?.is === 'yes') return yes
+  }
+  const all = await Promise.all(answers)
+  return all.some(({ is }) => is === 'yes') ? yes : allOf(all)
 }
 
 export const backupStore: Precondition<OfCluster> = {
@@ -66,13 +73,8 @@ export const backupStore: Precondition<OfCluster> = {
 /** Returns the space that the snapshot of a database may take while the database grows. */
 export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBytes * 1.1) + 16 * 1024 * 1024
 
-/** Tells whether a member's host can take a snapshot of a database. Never throws because of the host. */
-export async function canTakeOn(
-  context: ActionContext,
-  cluster: Cluster,
-  name: string,
-  dbSizeBytes: number,
-): Promise<Answer> {
+/** Never throws because of the host. */
+async function canTakeOn(context: ActionContext, cluster: Cluster, name: string): Promise<Answer> {
   const [host, layout] = [context.host(name), layoutOn(cluster, name)]
   const { backup: store } = cluster
   const isStoredHere = store !== undefined && (store.host ?? name) === name
@@ -82,14 +84,11 @@ export async function canTakeOn(
   ]
   const needs = directories.map((directory) => ({
     directory,
-    bytes: snapshotBytes(dbSizeBytes),
+    bytes: snapshotBytes(0),
     what: 'a snapshot',
   }))
-  const seen = await attempt(() =>
-    Promise.all([hostFacts(host, layout), hasRoom(host, needs), etcdctlAccess(host, cluster, layout)]),
-  )
-  if ('why' in seen) return unknown(seen.why)
-  const [{ etcdctl }, room] = seen.value
-  const missing = `${layout.binDir} on ${name} has no etcdctl that runs. Install it there, or correct etcd.binDir in the inventory.`
-  return allOf([etcdctl === undefined ? no(missing) : yes, room])
+  // A static pod has its programs in its image.
+  const etcdctl = layout.service.manager === 'static-pod' ? '' : `${layout.binDir}/etcdctl`
+  const seen = await attempt(() => hasRoom(host, needs, etcdctl))
+  return 'why' in seen ? unknown(seen.why) : seen.value
 }

@@ -1,8 +1,12 @@
+import { Readable } from 'node:stream'
 import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { layoutOn } from '../common/look-up.ts'
-import { ActionError } from '../common/failure.ts'
+import { ActionError, attempt } from '../common/failure.ts'
+import { SshHost } from '../host/ssh/hosts.ts'
+import { JobFailed } from '../host/ssh/job.ts'
+import { redactedEnd } from '../redact/secrets.ts'
 import { withinTime } from '../common/within-time.ts'
 import { etcdctlAccess } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
@@ -49,15 +53,28 @@ export async function takeSnapshot(context: ActionContext, taking: Taking): Prom
   const { cluster, directory, prefix, tag, dbSizeBytes } = taking
   const host = context.host(taking.host)
   const layout = layoutOn(cluster, taking.host)
-  const { flags, login } = await etcdctlAccess(host, cluster, layout)
+  const access = await attempt(() => etcdctlAccess(host, cluster, layout))
+  const { flags, login } = 'value' in access ? access.value : { flags: [], login: '' }
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
   const port = [layout.clientAddress ?? layout.address, String(layout.clientPort)]
-  const { stdout } = await host.job(
-    jobKey(context),
-    { argv: ['sh', '-c', script, 'backup', ...words, ...port, ...flags], stdin: `${login}\n` },
-    { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
-  )
+  const save = (key: string) =>
+    host.job(
+      key,
+      { argv: ['sh', '-c', script, 'backup', ...words, ...port, ...flags], stdin: `${login}\n` },
+      { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
+    )
+  const saveThroughWorker = async () => {
+    await sendSnapshot(context, taking, `${directory}/${plainName(prefix)}-${plainName(tag)}.received`)
+    return save(jobKey(context, 'received'))
+  }
+  const { stdout } =
+    'why' in access
+      ? await saveThroughWorker()
+      : await save(jobKey(context)).catch((error: unknown) => {
+          if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
+          throw error
+        })
   const lines = stdout.split('\n').filter(Boolean)
   const hashed = keysHash.safeParse(JSON.parse(lineOf(lines, 'kvhash') || '[]'))
   return {
@@ -68,6 +85,32 @@ export async function takeSnapshot(context: ActionContext, taking: Taking): Prom
       ? { kvHash: hex32(hashed.data[0].HashKV.hash), compactRevision: hashed.data[0].HashKV.compact_revision }
       : { kvHash: '', compactRevision: 0 }),
   }
+}
+
+/** With access control by certificates, a member's own certificate names no user that may take a snapshot. */
+const turnedAway = /auth: |etcdserver: (user name (is empty|not found)|permission denied)/
+
+/** Writes a member's snapshot to a file on its host, with the worker's own access. `script` verifies the file. */
+async function sendSnapshot(
+  context: ActionContext,
+  { cluster, host: name }: Taking,
+  file: string,
+): Promise<void> {
+  const { signal } = context
+  const host = context.host(name)
+  host.refuseTransfer?.(`the snapshot of the member on ${name}`)
+  if (!(host instanceof SshHost))
+    throw new TypeError('Snapshots can only be sent to hosts made by createHosts.')
+  const failures: unknown[] = []
+  const snapshot = context.cluster(cluster.name).endpoint(name).snapshot({ signal })
+  const stdin = Readable.from(snapshot, { objectMode: false }).on('error', (error) => failures.push(error))
+  const receive = 'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1" || { rm -f "$1"; exit 1; }'
+  const { code, stderr } = await host
+    .send(['sh', '-c', receive, 'receive', file], { stdin, signal })
+    .catch((error: unknown) => Promise.reject(failures[0] ?? error))
+  if (failures.length > 0) throw failures[0]
+  if (code !== 0)
+    throw new ActionError(`${file} on ${name} could not be written: ${redactedEnd(stderr, 500)}`)
 }
 
 function reportProgress({ progress }: ActionContext, output: string, total: number): void {
@@ -102,7 +145,7 @@ export async function forgetLeftovers(
 /** Arguments: directory, prefix. The tag of a step has ten characters. */
 const leftoversScript = String.raw`
 cd -- "$1" 2>/dev/null || exit 0
-for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-r????????????-??????????.db; do
+for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do
   [ ! -f "$file" ] || [ -f "$file.json" ] || rm -f -- "$file"
 done
 `
@@ -116,17 +159,21 @@ const script = String.raw`
 bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
 shift 8
 fail() { echo "$1" >&2; exit 85; }
-refuse() { fail "$2"; }
+refuse() { echo "$2" >&2; exit 80; }
 ${snapshotFunctions}
 ${freeFunction}
 ${savingFunctions}
 umask 077
-mkdir -p "$dir" || exit 1
+[ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
+mkdir -p "$dir" && [ -w "$dir" ] || refuse backup-source "$dir cannot be written to"
 file=
 for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
 part=$dir/$prefix-$tag.unverified
 rm -f "$part" "$part.part"
-if [ -z "$file" ]; then
+if [ -f "$dir/$prefix-$tag.received" ]; then
+  trap 'rm -f "$part"' EXIT
+  mv "$dir/$prefix-$tag.received" "$part" || exit 1
+elif [ -z "$file" ]; then
   free=$(free_kib "$dir")
   [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
   save_snapshot "$@" || fail 'etcdctl snapshot save failed'
@@ -140,8 +187,9 @@ if [ -z "$file" ]; then
   mv "$part" "$file" || exit 1
 fi
 printf '%s\nfile %s\n' "$told" "$file"
-count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --count-only --rev="$revision" -w fields 2>/dev/null) &&
-  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p')" &
+# The count ignores the limit. etcdctl 3.4 has no --count-only.
+count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --keys-only --limit=1 --rev="$revision" -w fields 2>/dev/null) &&
+  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p' | tail -n 1)" &
 hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
 wait
 exit 0

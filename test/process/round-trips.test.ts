@@ -27,7 +27,7 @@ test('only the first of many questions to a host opens sessions', async () => {
 test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
-  ['etcd.backup', {}, 4, 5],
+  ['etcd.backup', {}, 5, 5],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 7, 8],
   ['service.restart', { host: 'h1' }, 8, 1],
   ['service.stop', { host: 'h1' }, 16, 1],

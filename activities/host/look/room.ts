@@ -1,5 +1,5 @@
 import { bytesText } from '../../../dsl/text/duration.ts'
-import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
+import { type Answer, no, unknown, unlessProblems } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { diskFunctions } from './disk.ts'
@@ -23,11 +23,15 @@ export interface PlacedNeed extends Need {
   readonly mountedOn: string
 }
 
-/** Tells whether a host can write all of some files. */
-export async function hasRoom(host: RemoteHost, needs: readonly Need[]): Promise<Answer> {
+/** Tells whether a host can write all of some files. `program` is the path of one that it needs for that. */
+export async function hasRoom(host: RemoteHost, needs: readonly Need[], program = ''): Promise<Answer> {
   const words = needs.flatMap(({ directory, asCopy }) => [asCopy ? 'copy' : 'in', directory])
-  const argv = ['sh', '-c', script, 'room', ...words]
+  const argv = ['sh', '-c', script, 'room', program, ...words]
   const exited = await host.exec({ reads: true, argv, privileged: true })
+  if (exited.code === 80)
+    return no(
+      `${host.name} has no program ${program}. Install it there, or correct etcd.binDir in the inventory.`,
+    )
   const lines = exited.stdout.split('\n')
   const placed = needs.flatMap((need, at) => {
     const [, writable, freeKiB, mountedOn = '', directory = ''] =
@@ -63,6 +67,8 @@ export async function sizeOnHost(host: RemoteHost, path: string): Promise<number
 }
 
 const script = String.raw`${diskFunctions}${placeFunctions}
+[ -z "$1" ] || [ -x "$1" ] || exit 80
+shift
 while [ $# -gt 0 ]; do
   place=$2
   [ "$1" = in ] || place=$(home_of "$2")
