@@ -52,6 +52,8 @@ class MemberChannel implements Channel {
   readonly #opening = new Map<string, Promise<Connection | NoWay>>()
   #current: Connection | undefined
   #closed = false
+  /** True if the last call that ended had no answer. */
+  #silent = false
 
   constructor(target: ChannelTarget) {
     this.#target = target
@@ -85,13 +87,16 @@ class MemberChannel implements Channel {
   async call(method: string, request: object, options: ChannelCall): Promise<unknown> {
     const used = await this.#connect(method, options, 'any')
     if ('silence' in used) throw this.#noWayError(method, used, options)
+    const wasSilent = this.#silent
     try {
       return await this.#send(used, method, request, options)
     } catch (error) {
-      if (!(error instanceof EtcdError) || error.silence !== 'unknown' || !used.abandoned) throw error
+      if (!(error instanceof EtcdError) || !used.abandoned) throw error
       const brief = error.code === 'unreachable' || options.timeoutMs <= longestRepeatedMs
       const askedOnHost = used.route !== 'direct' && error.code === 'noAnswerInTime'
-      if (!onlyReads(method, request) || !brief || askedOnHost) throw error
+      // One silence may be a pause of the worker itself, so a second one must confirm it.
+      const again = askedOnHost ? error.silence === 'frozen' && !wasSilent : error.silence === 'unknown'
+      if (!onlyReads(method, request) || !brief || !again) throw error
       const fromHost = await this.#connect(method, options, 'host')
       if ('silence' in fromHost) throw error.judged(fromHost.silence, fromHost.fromHost)
       return this.#send(fromHost, method, request, options)
@@ -104,12 +109,14 @@ class MemberChannel implements Channel {
     try {
       const answer = await unary({ ...this.#target, client: used.client, method }, request, options)
       used.answers++
+      this.#silent = false
       this.#way.noteAnswer(true)
       return answer
     } catch (error) {
       const late = error instanceof EtcdError && error.code === 'noAnswerInTime'
       if (!late) used.answers++
       const silent = used.answers === before
+      this.#silent = silent
       this.#way.noteAnswer(!silent)
       if (silent || (error instanceof EtcdError && error.code === 'unreachable')) used.abandoned = true
       if (!late || used.route === 'direct') throw error

@@ -9,8 +9,10 @@ import { createPages } from './pages.ts'
 import { createEtcdPool } from './pool.ts'
 import { createWay } from './way.ts'
 
-const textAt = (page: string, options: CallOptions) =>
-  createPages(page, createWay(page), undefined).get(page, options)
+async function textAt(page: string, options: CallOptions): Promise<string> {
+  const pages = createPages(page, createWay(page), undefined)
+  return pages.get(page, options).finally(() => pages.close())
+}
 
 /** Accepts connections like a frozen host. Its answer depends on the path. */
 let server: Server
@@ -19,7 +21,7 @@ const open = new Set<Socket>()
 
 beforeAll(async () => {
   server = createServer((socket) => {
-    open.add(socket)
+    open.add(socket.on('error', () => {}))
     socket.once('data', (asked) => {
       if (asked.includes('/half')) socket.write('HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf of')
       if (asked.includes('/whole'))
