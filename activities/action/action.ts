@@ -182,6 +182,7 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly takes?: (input: z.output<In>) => Taking
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   readonly typedByStep?: true
+  readonly opaque?: true
   readonly foresees?: (input: z.output<In>, model: ClusterModel) => ClusterModel
   readonly oneChange?: true
 }
@@ -206,7 +207,9 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     timeoutMs: definition.timeoutMs ?? 60_000,
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
     ...(definition.complete && { complete: definition.complete }),
-    ...(definition.typedByStep && { typedByStep: true as const, opaque: true as const }),
+    ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
+    // A step that declares the output also says what is done.
+    ...((definition.opaque ?? definition.typedByStep) && { opaque: true as const }),
     ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),
     prepare: (raw: unknown) => prepared(definition, raw),
     bindPrecondition: (wanted: string, raw: Readonly<Record<string, Json>>) => {

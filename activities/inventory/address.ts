@@ -24,6 +24,7 @@ export const inventoryAddress = defineAction({
   title: 'note the new address of a host in the inventory',
   doc: 'Changes the address of a host in the inventory file. If SSH uses the same address, also adds the known keys of the host under its new address to the known_hosts file. Keeps comments and layout, and a copy of each former file. Does nothing if the inventory has the address already.',
   effect: 'change',
+  opaque: true,
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

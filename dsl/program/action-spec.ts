@@ -24,7 +24,7 @@ export interface ActionSpec {
   readonly timeoutMs: number
   readonly retry: RetrySpec
   readonly preconditions?: readonly PreconditionSpec[]
-  /** Set if the runbook or its author decides what the action changes. It may establish any precondition. */
+  /** Set if the action may establish any precondition on its host, as a command of the user or a new address does. */
   readonly opaque?: true
 }
 
