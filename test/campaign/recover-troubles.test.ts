@@ -85,6 +85,8 @@ test.each([
     await until('the database to be full', isFull, 60_000, 150).finally(() => client.close())
     await backUp()
     await loseAllData()
+    // A defragmentation alone brings the many keys below the quota at which they raised the alarm.
+    for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=2097152')
     const { outputs } = await (await start('etcd-restore-snapshot', { approved: true })).result()
     expect(outputs).toMatchObject({ agree: true, alarm: expect.stringMatching(alarm) })
   },
