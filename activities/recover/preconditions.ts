@@ -3,10 +3,8 @@ import type { ActionContext, Precondition } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { hasJob } from '../backup/backup.ts'
 import { type Answer, no, unknown, yes } from '../common/answer.ts'
-import { RefusedError } from '../common/failure.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { dataOn, type OnHost } from '../dir/preconditions.ts'
-import { refuseLogElsewhere } from '../etcd/config/logs-elsewhere.ts'
 import { hasData } from '../host/files/data-directories.ts'
 import { logApart } from '../host/files/names.ts'
 import { scratchName } from '../host/files/places.ts'
@@ -30,20 +28,6 @@ export const runbookForLoss: Precondition<object> = {
       : no(
           `The runbook ${run.runbook} is not for a cluster that has lost its quorum. Write "quorum: lost" at its top if it is.`,
         ),
-}
-
-export const logInPlace: Precondition<OnHost> = {
-  name: 'log-where-inventory-says',
-  requires: 'etcd has its write-ahead log where the inventory says.',
-  inputs,
-  check: ({ cluster, host }, context) =>
-    refuseLogElsewhere(context, clusterNamed(context.inventory, cluster), [host]).then(
-      () => yes,
-      (error: unknown) => {
-        if (error instanceof RefusedError) return no(error.message)
-        throw error
-      },
-    ),
 }
 
 export const programsInstalled: Precondition<OnHost> = {
