@@ -3,7 +3,7 @@ import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import { defineAction } from '../action/action.ts'
 import { etcdProgram } from '../binary/programs.ts'
 import { refusedSettings } from '../etcd/config/refused-settings.ts'
-import { type Answer, no, unlessProblems } from '../common/answer.ts'
+import { type Answer, no, unlessProblems, yes } from '../common/answer.ts'
 import { existingOf } from '../etcd/config/certificates.ts'
 import { naming, readConfig, withSettings } from '../etcd/config/config-file.ts'
 import { asChanges } from '../etcd/config/config-plan.ts'
@@ -77,12 +77,18 @@ export const settingsTry = defineAction({
   },
 })
 
-async function takesSettings(host: RemoteHost, { binDir }: EtcdLayout, settings: Changes): Promise<Answer> {
+async function takesSettings(
+  host: RemoteHost,
+  { binDir, config }: EtcdLayout,
+  settings: Changes,
+): Promise<Answer> {
   const program = await etcdProgram(host, binDir)
   if (program?.version === undefined)
     return no(
       `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
     )
+  // A value in etcd's YAML need not be valid as a flag.
+  if (config.format === 'yaml') return yes
   const set = Object.entries(settings).flatMap(([flag, value]) => (value === '' ? [] : [{ flag, value }]))
   const refused = set.length === 0 ? [] : await refusedSettings(host, `${binDir}/etcd`, set)
   return unlessProblems(

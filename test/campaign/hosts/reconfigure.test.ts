@@ -171,7 +171,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
       const wrong = 'cat /etc/etcd/pki/peer.key >"$(ls /etc/etcd/pki/server.key.quorate-new-*)"'
       expect(await world.lab.run(hostOf(second), ['sh', '-c', wrong])).toMatchObject({ code: 0 })
       const { failure, offers } = await waitingOf(run)
-      expect(failure.message).toMatch(/private key does not match public key.*does not match its key/s)
+      expect(failure.message).toMatch(/is not the key of its certificate/)
       expect(offers).toContain('rollback')
       await decide(run, 'rollback', 'the key of another')
       return failureOf(run)
