@@ -44,9 +44,9 @@ describeOnHosts('etcd-reconfigure', () => {
     [
       'an invalid value',
       ['auto-compaction-mode=sometimes'],
-      /does not start with these settings.*sometimes/s,
+      /does not start with ETCD_AUTO_COMPACTION_MODE=sometimes/,
     ],
-    ['a missing file', ['trusted-ca-file=/nowhere.crt'], /does not start with these settings.*nowhere/s],
+    ['a missing file', ['trusted-ca-file=/nowhere.crt'], /nowhere\.crt on h1 .* is missing/],
     ['a new name', ['name=other'], /name cannot be changed here/],
     ['an empty list', [], /nothing to change/],
   ])(
