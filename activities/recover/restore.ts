@@ -6,11 +6,11 @@ import { dataDirectories } from '../host/files/data-directories.ts'
 import { movable } from '../dir/preconditions.ts'
 import { ActionError } from '../common/failure.ts'
 import { jobKey } from '../action/job-key.ts'
+import { logInPlace } from '../etcd/config/logs-elsewhere.ts'
 import { clusterNamed, layoutOn } from '../common/look-up.ts'
 import { acknowledgeUnreachable } from '../etcd/guard/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import {
-  logInPlace,
   ownerFor,
   ownerKnown,
   programsInstalled,
