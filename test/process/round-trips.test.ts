@@ -4,6 +4,7 @@ import { Login } from '../../activities/host/ssh/login.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
 // Each command is a round trip to a host. A command that only reads uses an open shell, and all others open a session.
+// So does a read with standard input, such as the check of etcd's settings before a stop or start.
 
 jest.setTimeout(120_000)
 
@@ -29,12 +30,12 @@ test.each([
   ['service.status', { host: 'h1' }, 4, 0],
   ['etcd.backup', {}, 5, 5],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 14, 8],
-  ['service.restart', { host: 'h1' }, 8, 1],
-  ['service.stop', { host: 'h1' }, 16, 1],
+  ['service.restart', { host: 'h1' }, 8, 2],
+  ['service.stop', { host: 'h1' }, 16, 2],
   ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 17, 13],
   ['service.disable', { host: 'h1' }, 1, 1],
   ['service.enable', { host: 'h1' }, 1, 1],
-  ['service.start', { host: 'h1' }, 11, 1],
+  ['service.start', { host: 'h1' }, 11, 2],
 ])('%s with %j sends at most %d commands that read and %d others', async (action, input, reads, others) => {
   commands.mockClear()
   await at.act(action, input)

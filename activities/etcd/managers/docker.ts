@@ -22,7 +22,6 @@ export function docker({ container }: DockerService): ServiceManager {
     enable: run(enableScript),
     disable: run(disableScript),
     fenced: run('is_fenced && exit 0; exit 3'),
-    log: run('docker logs --since 3m --tail 200 "$(actual)" 2>&1'),
   }
 }
 

@@ -27,7 +27,7 @@ export function serviceManager(service: Service): ServiceManager {
 }
 
 /** Returns the commands of a service that consists of scripts. A start fails if etcd does not run one second later. */
-function script({ start, stop, status, enable, disable, log }: ScriptService): ServiceManager {
+function script({ start, stop, status, enable, disable }: ScriptService): ServiceManager {
   const words = [String(start.length), ...start, ...status]
   return {
     start: ['sh', '-c', startScript, 'start', ...words],
@@ -35,7 +35,6 @@ function script({ start, stop, status, enable, disable, log }: ScriptService): S
     status,
     enable,
     disable,
-    ...(log !== undefined && { log: ['tail', '-n', '60', log] }),
   }
 }
 

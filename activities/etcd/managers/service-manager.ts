@@ -12,6 +12,4 @@ export interface ServiceManager {
   readonly disable: readonly string[]
   /** The exit code is 0 if etcd is fenced, else 3. Missing if the service manager cannot tell. */
   readonly fenced?: readonly string[]
-  /** Prints the end of etcd's log. Missing if its path is unknown. */
-  readonly log?: readonly string[]
 }

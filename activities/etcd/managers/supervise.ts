@@ -6,7 +6,7 @@ import type { ServiceManager } from './service-manager.ts'
  * script that is not executable, which also prevents a start by `svc -u`.
  * Source: daemontools, supervise(8), svc(8), svstat(8).
  */
-export function supervise({ directory, log }: SuperviseService): ServiceManager {
+export function supervise({ directory }: SuperviseService): ServiceManager {
   const run = (text: string, ...more: readonly string[]) => [
     ...['sh', '-c', `${common}${text}`, 'supervise', directory],
     ...more,
@@ -18,7 +18,6 @@ export function supervise({ directory, log }: SuperviseService): ServiceManager 
     enable: run(enableScript),
     disable: run(disableScript),
     fenced: run('if fenced; then exit 0; else exit 3; fi'),
-    log: run(logScript, log ?? ''),
   }
 }
 
@@ -96,10 +95,4 @@ const disableScript = String.raw`
 [ -e "$dir/run" ] || fail "there is no service directory $dir with a run script"
 echo 'Fenced by Quorate: etcd must not be started here.' >"$dir/down" || exit 1
 chmod a-x "$dir/run"
-`
-
-const logScript = String.raw`
-for file in "$2" "$dir/log/main/current" "$dir/log/current"; do
-  [ ! -f "$file" ] || { tail -n 60 "$file"; exit; }
-done
 `

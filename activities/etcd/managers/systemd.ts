@@ -15,7 +15,6 @@ export function systemd({ unit }: SystemdService): ServiceManager {
     disable: run(disableScript),
     fenced: run('if fenced; then exit 0; else exit 3; fi'),
     // Older lines belong to an earlier start.
-    log: ['journalctl', '--unit', unit, '--since=-3min', '--lines=200', '--output=cat', '--no-pager'],
   }
 }
 
