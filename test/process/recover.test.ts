@@ -26,7 +26,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
       /is in use.*On h2 etcd is not stopped/,
     )
-    await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(/is in use. Stop etcd there first/)
+    await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(/is in use: .* Stop etcd there first/)
   })
 
   // Without `walDir` in the inventory, new data would be combined with the old log, or old data with no log.
@@ -53,7 +53,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     writeFileSync(environment, `${before}\nETCD_WAL_DIR=/var/lib/etcd-wal\n`)
     try {
       const message =
-        /^etcd on h1 keeps its log in \/var\/lib\/etcd-wal, .*Write walDir: \/var\/lib\/etcd-wal into .*Nothing was changed\./
+        /^etcd on h1 keeps its log in \/var\/lib\/etcd-wal, .*Write walDir: \/var\/lib\/etcd-wal into the inventory/
       const member = {
         host: 'h1',
         member: 'etcd-1',
