@@ -4,6 +4,7 @@ const { default: Sequencer } = require('@jest/test-sequencer')
 const longest = [
   'test/chat/',
   'test/hosts/',
+  'test/odd/sample.',
   'test/process/cuts.',
   'cli/demo.',
   'test/process/worker-crash.',

@@ -59,7 +59,7 @@ test('a call without a user explains what is missing', async () => {
   expect(await withPool(undefined, (at) => at('a').usesAuth())).toBe(true)
   const failed = withPool(undefined, (at) => at('a').readThroughQuorum())
   await expect(failed).rejects.toMatchObject({ code: 'notAuthenticated' })
-  await expect(failed).rejects.toThrow('name them under `auth`')
+  await expect(failed).rejects.toThrow('Name them under `auth`')
 })
 
 test('with a user every member answers, for reads, alarms, hashes and changes', async () => {
