@@ -69,6 +69,8 @@ describe('on a cluster', () => {
     'alarms',
     'hash',
     'snapshot',
+    'clusterVersion',
+    'route',
   ]
   const changes = [
     'put',
