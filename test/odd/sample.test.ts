@@ -5,9 +5,9 @@ import { testOddClusters } from './suite.ts'
 testOddClusters(
   [
     'mount-point,firewall-drops,chatty-login,move',
-    'own-disk,bastion,firewall-drops,recover',
+    'removed-by-hand',
     'debian-package,two-peer-urls,data-owned-by-root,replace-in-place',
-    'one-machine,force-new-cluster-left',
+    'force-new-cluster-left',
   ].join(' '),
   1,
 )

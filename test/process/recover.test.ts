@@ -26,7 +26,9 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
       /is in use.*On h2 etcd is not stopped/,
     )
-    await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(/is in use: .* Stop etcd there first/)
+    await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(
+      /is in use: .* Stop etcd there first/,
+    )
   })
 
   // Without `walDir` in the inventory, new data would be combined with the old log, or old data with no log.
