@@ -224,7 +224,7 @@ const closedChannel: NoWay = { silence: 'unknown', words: 'the worker has closed
 const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'HashKV', 'Authenticate'])
 
 /** `Alarm` with the action 0 lists the alarms. */
-const onlyReads = (method: string, request: object): boolean =>
+export const onlyReads = (method: string, request: object): boolean =>
   reads.has(method) || (method === 'Alarm' && 'action' in request && request.action === 0)
 
 /** Returns `undefined` if the signal aborts first. */

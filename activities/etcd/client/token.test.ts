@@ -20,9 +20,7 @@ beforeAll(async () => {
   process.env['QUORATE_TEST_PASSWORD'] = 'secret'
   directory = mkdtempSync(join(tmpdir(), 'quorate-token-'))
   etcd = await startEtcd({ size: 3, spares: 1 })
-  await etcdctl('user', 'add', 'root:secret')
-  await etcdctl('user', 'grant-role', 'root', 'root')
-  await etcdctl('auth', 'enable')
+  await enableAuth(etcd)
 }, 60_000)
 
 afterAll(async () => {
@@ -31,14 +29,17 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-async function etcdctl(...words: readonly string[]): Promise<void> {
+async function etcdctl({ inventory }: EtcdProcesses, ...words: readonly string[]): Promise<void> {
   const { etcdctl: program } = await createBinaryFinder().etcd('3.6')
-  const { status, stderr } = spawnSync(
-    program,
-    [`--endpoints=${clientUrl(layoutOn(etcd.inventory, 'a'))}`, ...words],
-    { encoding: 'utf8' },
-  )
+  const endpoints = `--endpoints=${clientUrl(layoutOn(inventory, 'a'))}`
+  const { status, stderr } = spawnSync(program, [endpoints, ...words], { encoding: 'utf8' })
   if (status !== 0) throw new Error(stderr)
+}
+
+async function enableAuth(cluster: EtcdProcesses): Promise<void> {
+  await etcdctl(cluster, 'user', 'add', 'root:secret')
+  await etcdctl(cluster, 'user', 'grant-role', 'root', 'root')
+  await etcdctl(cluster, 'auth', 'enable')
 }
 
 async function withPool<Value>(
@@ -78,13 +79,34 @@ test('an invalid token is renewed, and only once for parallel calls', async () =
   await withPool(auth, async (at) => {
     await at('a').readThroughQuorum()
     const before = await logEndOf(at('a'))
-    await etcdctl('--user=root:secret', 'auth', 'disable')
-    await etcdctl('auth', 'enable')
+    await etcdctl(etcd, '--user=root:secret', 'auth', 'disable')
+    await etcdctl(etcd, 'auth', 'enable')
     await Promise.all(Array.from({ length: 20 }, () => at('a').readThroughQuorum()))
     // Reads go through the quorum without the log: only logins and the two switches add to it.
     expect((await logEndOf(at('a'))) - before).toBeLessThan(10)
   })
 })
+
+test('a token of a cluster with a longer log does not silence a member', async () => {
+  const young = await startEtcd({ size: 1, token: 'young' })
+  const pool = createEtcdPool()
+  try {
+    await enableAuth(young)
+    const layouts = { ...etcd.inventory.etcd, d: layoutOn(young.inventory, 'a') }
+    const both = pool.cluster({ ...etcd.inventory, etcd: layouts, auth })
+    await withPool(auth, async (at) => {
+      for (let entry = 0; entry < 50; entry++) await at('a').lengthenLog()
+    })
+    const old = await both.endpoint('a').status()
+    const other = await both.endpoint('d').status()
+    expect(other.raftIndex).toBeLessThan(50)
+    expect(other.clusterId).not.toBe(old.clusterId)
+    expect((await both.endpoint('a').status()).clusterId).toBe(old.clusterId)
+  } finally {
+    pool.close()
+    await young.end()
+  }
+}, 60_000)
 
 test('a wrong password fails at once', async () => {
   process.env['QUORATE_TEST_WRONG'] = 'guess'

@@ -1,38 +1,41 @@
 import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
-import type { Channel } from './channel.ts'
+import { type Channel, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
 import { secretValue } from '../../redact/secret-value.ts'
 import { secrets } from '../../redact/secrets.ts'
 
-/** Holds the authentication token of a cluster's user. All channels to the cluster share it. */
+/**
+ * Holds the authentication tokens of a cluster's user. Each member gets its own, because the members of an inventory may
+ * have split into separate clusters.
+ */
 export interface TokenKeeper {
-  /** Returns the current token, or `undefined` before the first login. */
-  readonly token: () => string | undefined
-  /**
-   * Returns a token other than `used`. Logs in through the given channel, or through another if that is a learner's.
-   */
-  readonly renew: (through: Channel, used: string | undefined, timeoutMs: number) => Promise<string>
+  /** Returns the member's token, or else the latest of another member, or `undefined` before the first login. */
+  readonly token: (member: Channel) => string | undefined
+  /** Returns a token other than `used`. Logs in through the member, or through another if it is a learner. */
+  readonly renew: (member: Channel, used: string | undefined, timeoutMs: number) => Promise<string>
 }
 
 /** `others` returns the open channels to the cluster's members. */
 export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => readonly Channel[]): TokenKeeper {
-  let token: string | undefined
-  let pending: Promise<string> | undefined
-  const logIn = async (through: Channel, timeoutMs: number) => {
+  const tokens = new Map<Channel, string>()
+  const pending = new Map<Channel, Promise<string>>()
+  let latest: string | undefined
+  const logIn = async (member: Channel, timeoutMs: number) => {
     const login = { name: auth.user, password: await passwordOf(cluster, auth) }
-    token = await tokenFrom([through, ...others().filter((other) => other !== through)], login, timeoutMs)
-    secrets.add(`token of ${auth.user} in ${cluster}`, token)
-    return token
+    latest = await tokenFrom([member, ...others().filter((other) => other !== member)], login, timeoutMs)
+    secrets.add(`token of ${auth.user} in ${cluster}`, latest)
+    tokens.set(member, latest)
+    return latest
   }
   return {
-    token: () => token,
-    async renew(through, used, timeoutMs) {
-      if (token !== undefined && token !== used) return token
-      pending ??= logIn(through, timeoutMs).finally(() => {
-        pending = undefined
-      })
-      return pending
+    token: (member) => tokens.get(member) ?? latest,
+    async renew(member, used, timeoutMs) {
+      const own = tokens.get(member)
+      if (own !== undefined && own !== used) return own
+      const login = pending.get(member) ?? logIn(member, timeoutMs).finally(() => pending.delete(member))
+      pending.set(member, login)
+      return login
     },
   }
 }
@@ -41,13 +44,17 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
  * Returns a channel that sends the user's token. It logs in only after a member has rejected a call, because some calls
  * must work without a quorum, and a login needs one. A rejected call was not carried out, so it is sent again with a
  * new token.
+ *
+ * A token ends in a raft index, and etcd holds the call until it has applied that index (`isValidSimpleToken` in
+ * server/auth/simple_token.go). A restored cluster has a shorter log, so it neither answers nor rejects an older token.
+ * Therefore a call that has waited for half its time logs in anew, and a read that timed out is then sent again.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
     close: () => channel.close(),
     route: () => channel.route(),
     async *stream(method, request, options) {
-      const used = keeper.token()
+      const used = keeper.token(channel)
       let begun = false
       try {
         for await (const answered of channel.stream(method, request, {
@@ -64,14 +71,20 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       }
     },
     async call(method, request, options) {
-      const used = keeper.token()
+      const used = keeper.token(channel)
       const send = (token: string | undefined) =>
         channel.call(method, request, { ...options, ...(token !== undefined && { token }) })
+      const renew = () => keeper.renew(channel, used, options.timeoutMs)
+      let fresh: string | undefined
+      const doubt = async () => (fresh = await renew().catch(() => undefined))
+      const timer = used === undefined ? undefined : setTimeout(() => void doubt(), options.timeoutMs / 2)
       try {
-        return await send(used)
+        return await send(used).finally(() => clearTimeout(timer))
       } catch (error) {
-        if (!(error instanceof EtcdError) || !needsNewToken(error, used)) throw error
-        return send(await keeper.renew(channel, used, options.timeoutMs))
+        if (!(error instanceof EtcdError)) throw error
+        if (needsNewToken(error, used)) return send(await renew())
+        if (fresh && error.code === 'noAnswerInTime' && onlyReads(method, request)) return send(fresh)
+        throw error
       }
     },
   }
