@@ -77,8 +77,8 @@ steps:
       first: '${{ steps.before.members.filter(m, m.healthy)[0].name }}'
       firstHost: '${{ steps.before.members.filter(m, m.healthy)[0].host }}'
       unreachable: >-
-        ${{ steps.before.voters == 1 && (steps.before.members[0].peerHost != steps.before.members[0].host ||
-        steps.before.members[0].peerUrls.size() == 1 && steps.before.members[0].peerUrls[0].contains('//localhost:')) }}
+        ${{ steps.before.voters == 1 && steps.before.members.exists(m, m.healthy &&
+        (m.peerHost != m.host || m.peerUrls.size() == 1 && m.peerUrls[0].contains('//localhost:'))) }}
 
   # The run ends here if a kubelet runs etcd and the inventory names another service manager.
   - name: '${{ vars.first }}: check that etcd on ${{ vars.firstHost }} can be stopped'
@@ -157,7 +157,8 @@ steps:
       - name: '${{ vars.first }} serves under its real address'
         gate: etcd.inspect
         with: { cluster: '${{ inputs.cluster }}', hash: false }
-        until: gate.healthy && gate.problems.size() == 0
+        # A learner that an interrupted run has added is started later.
+        until: gate.byName[vars.first].healthy && gate.problems.all(p, p.startsWith('(not started'))
         every: 200ms
         timeout: 2m
 
