@@ -16,3 +16,9 @@ test('leaves out what every member without a quorum logs, and what an earlier st
   const waiting = warning('waiting for ReadIndex response took too long, retrying').repeat(9)
   expect(warningsIn('h2', `${start}${rejected.repeat(3)}${start}${waiting}`)).toBe('')
 })
+
+test('knows the warnings of etcd 3.4 in the journal', () => {
+  const refused = 'rejected connection from "10.0.0.3:4660" (error "tls: bad certificate")'
+  const log = `etcd Version: 3.4.23\n${'raft.node: 7ed9 lost leader\n'.repeat(3)}${refused}\n${refused}\n`
+  expect(warningsIn('h2', log)).toBe(`The log on h2 repeats "${refused}".`)
+})

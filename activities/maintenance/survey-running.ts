@@ -14,7 +14,7 @@ export async function examineRunning(
   context: ActionContext,
   cluster: Cluster,
   { etcd, hosts }: { readonly etcd: Inspection; readonly hosts: readonly HostSeen[] },
-): Promise<readonly Running[]> {
+): Promise<readonly { readonly seen: Running; readonly unknown: readonly string[] }[]> {
   const running = hosts.filter(({ member, service }) => member !== '' && service === 'running')
   const all = running.map(async ({ member, host: name }) => {
     const [host, layout] = [context.host(name), layoutOn(cluster, name)]
@@ -28,7 +28,11 @@ export async function examineRunning(
     ])
     const cause = 'value' in process ? (process.value?.why ?? '') : ''
     const hints = ['value' in log ? warningsIn(name, log.value) : '', 'value' in proxy ? proxy.value : '']
-    return { host: name, closed, cause, warnings: hints.join(' ').trim() }
+    const failed = new Set([process, proxy, log].flatMap((read) => ('why' in read ? read.why : [])))
+    return {
+      seen: { host: name, closed, cause, warnings: hints.join(' ').trim() },
+      unknown: [...failed].map((why) => `What troubles etcd on ${name}. ${why}`),
+    }
   })
   return (await Promise.all(all)).flat()
 }
@@ -44,7 +48,7 @@ async function whyClosed(context: ActionContext, cluster: string, member: string
 export function warningsIn(host: string, log: string): string {
   const counts = new Map<string, { readonly message: string; readonly count: number }>()
   for (const line of latestLines(log).slice(-200)) {
-    if (!/^\{"level":"(?:warn|error)"|^\S+\t(?:warn|error)\t|^[\d-]+ [\d:.]+ [WE] \| /.test(line)) continue
+    if (!warning.test(line) && !warningWithoutLevel.test(line)) continue
     const message = oneLine(messageIn(line), 250)
     const key = message.replace(/\d+/g, '')
     if (!consequences.test(message)) counts.set(key, { message, count: (counts.get(key)?.count ?? 0) + 1 })
@@ -53,6 +57,10 @@ export function warningsIn(host: string, log: string): string {
   const quoted = often.slice(0, 2).map(({ message }) => `"${message}"`)
   return quoted.length === 0 ? '' : `The log on ${host} repeats ${quoted.join(' and ')}.`
 }
+
+const warning = /^\{"level":"(?:warn|error)"|^\S+\t(?:warn|error)\t|^[\d-]+ [\d:.]+ [WE] \| /
+/** The lines of etcd 3.4 in the journal have no level. */
+const warningWithoutLevel = /^(?:rejected connection|health check for peer|request cluster ID mismatch|failed to|cannot) /
 
 /** Every member without a quorum logs these, whatever the cause. Slow requests are logged with their keys. */
 const consequences =

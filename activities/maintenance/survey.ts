@@ -63,7 +63,7 @@ export const survey = defineAction({
     ])
     const { etcd, databases } = members
     const before = hosts.map(({ seen }) => seen)
-    const [examined, quorum, controlPlane, isCompacted, running, readdressed] = await Promise.all([
+    const [examined, quorum, controlPlane, isCompacted, troubled, readdressed] = await Promise.all([
       Promise.all(before.map((seen) => examineStart(context, cluster, seen, etcd))),
       members.unknown.length > 0 ? unasked(members.unknown) : quorumOf(context, cluster, etcd),
       controlPlaneOf(context, cluster, etcd),
@@ -72,6 +72,7 @@ export const survey = defineAction({
       etcd.quorumLives === 'yes' ? [] : readdressedOf(context, cluster, before),
     ])
     const seen = examined.map((each) => each.seen)
+    const running = troubled.map((each) => each.seen)
     const voters = (quorum.lost !== 'no' && quorum.voters) || etcd.voters
     const facts = {
       etcd: {
@@ -89,7 +90,7 @@ export const survey = defineAction({
         ...etcd.members.flatMap(({ name: member, serves }) =>
           serves === 'unknown' ? `Whether ${member} serves.` : [],
         ),
-        ...[members, own, ...hosts, ...examined].flatMap(({ unknown }) => unknown),
+        ...[members, own, ...hosts, ...examined, ...troubled].flatMap(({ unknown }) => unknown),
       ],
     }
     const found = { ...facts, cluster: name, quorum, controlPlane, isCompacted, running, readdressed }

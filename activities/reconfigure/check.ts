@@ -107,9 +107,13 @@ async function peerRejected(
   layout: EtcdLayout,
   settings: Changes,
 ): Promise<readonly string[]> {
-  const texts = await presentTexts(host, (await readSettings(host, layout)) ?? new Map())
-  const [leaf] = readTls(texts).peer.chain ?? []
-  return leaf ? whyNotAllowed(settings, host.name, leaf) : []
+  const present = (await readSettings(host, layout)) ?? new Map<string, string>()
+  const [leaf] = readTls(await presentTexts(host, present)).peer.chain ?? []
+  if (leaf) return whyNotAllowed(settings, host.name, leaf)
+  const path = present.get('peer-cert-file')
+  return path
+    ? [`Whether the others would accept ${host.name} is unknown, because ${path} cannot be read there.`]
+    : []
 }
 
 /**

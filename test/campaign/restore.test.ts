@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -121,6 +122,14 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     },
     60_000,
   )
+
+  test('a bare database, until the command in the refusal has made a snapshot of it', async () => {
+    const snapshotPath = copied((path) => truncateSync(path, readFileSync(path).length - 32))
+    const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
+    const [command = 'false'] = /\(cat .*\.snapshot/.exec(await failureMessage(run)) ?? []
+    execFileSync('sh', ['-c', command])
+    expect(readFileSync(`${snapshotPath}.snapshot`).equals(readFileSync(snapshot.path))).toBe(true)
+  }, 60_000)
 
   test('sound, but the log of a member has a directory that the inventory does not name', async () => {
     const { environment } = world.lab.host('h2').layout

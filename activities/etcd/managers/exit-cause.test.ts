@@ -110,3 +110,19 @@ test('"Started" after a fatal line belongs to the same start', () => {
   const log = ['Starting etcd.service - etcd...', running, failed, 'Started etcd.service - etcd.', exited]
   expect(judged(...log).cause).toBe('badCertificate')
 })
+
+test('finds the fatal line of etcd 3.4 in the journal, which has no levels', () => {
+  const start = (words: string) => `Starting etcd.service - etcd...
+${words}
+etcd.service: Main process exited, code=exited, status=1/FAILURE
+etcd.service: Failed with result 'exit-code'.
+Failed to start etcd.service - etcd.
+`
+  const line = 'member 7ed97147122725ad has already been bootstrapped'
+  expect(judgeLog(start(`etcd Version: 3.4.23\nname = etcd-2\n${line}`).repeat(2))).toMatchObject({
+    line,
+    remedy: 'replace',
+    repeated: true,
+  })
+  expect(judgeLog(start('{"level":"info","msg":"closed"}')).line).toMatch(/Main process exited/)
+})

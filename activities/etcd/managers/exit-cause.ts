@@ -53,7 +53,7 @@ const isSameFailure = (one: Found, other: Found | undefined): boolean =>
   hasFailed(one) && one.cause === other?.cause
 
 /** etcd logs this once at each start, at the level `info`. */
-const banner = /["\t]Running: |etcdmain: etcd Version: /
+const banner = /["\t]Running: |(?:^|etcdmain: )etcd Version: /
 /** etcd prints this before it has a logger. */
 const badFlag = /^flag provided but not defined|^invalid (?:boolean )?value .* for /
 const logged = /^\{"level":|^\d{4}-\d\d-\d\d[T ]/
@@ -106,13 +106,22 @@ function endOf(lines: readonly string[]): (Found & { readonly at: number }) | un
   const [first, ...after] = at === -1 ? [] : lines.slice(at)
   if (first === undefined) return undefined
   if (stop.test(first)) return { cause: 'stopped', line: '', at }
-  const line = messageIn(first)
+  const line = messageIn(lastWords(lines[at - 1], first))
   const cause = causeIn(line)
   const memory = cause === 'killed' ? after.find((each) => causeIn(each) === 'outOfMemory') : undefined
   if (memory !== undefined) return { cause: 'outOfMemory', line: messageIn(memory), at }
   // A database file that is cut off or overwritten crashes the code that reads its pages.
   const inDatabase = after.slice(0, 8).some((each) => each.startsWith('go.etcd.io/bbolt'))
   return { cause: cause === 'panic' && inDatabase ? 'damagedDatabase' : cause, line, at }
+}
+
+/**
+ * Under systemd, etcd 3.4 writes into the journal, which keeps the levels apart from the text. Its fatal line is then the
+ * one before systemd's. Source: coreos/pkg, capnslog/init.go and journald_formatter.go.
+ */
+function lastWords(before: string | undefined, end: string): string {
+  if (before === undefined || !end.endsWith('Main process exited, code=exited, status=1/FAILURE')) return end
+  return logged.test(before) || /^Start(?:ing|ed) |\.service: /.test(before) ? end : before
 }
 
 /** Finds what keeps a running etcd from serving. */

@@ -1,0 +1,76 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { changedSinceStart } from '../../../activities/etcd/look/process-state.ts'
+import { type Acting, actingOn } from '../../hosts/acting.ts'
+import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
+import { untilSound } from '../../support/membership.ts'
+import { until } from '../../support/world.ts'
+
+const pki = '/etc/etcd/pki'
+
+/** Faults that only the running process shows, or that it hides. */
+describeOnHosts('an etcd that runs', () => {
+  let world: HostsWorld
+  let acting: Acting
+  beforeAll(async () => {
+    world = await startHostsWorld({ version: '3.6', spares: 1 })
+    acting = actingOn(world.lab.inventory)
+  }, 240_000)
+  afterAll(async () => {
+    await acting?.environment.close()
+    await world?.close()
+  }, 60_000)
+
+  const advice = async () => JSON.stringify(await acting.act('etcd.survey'))
+
+  async function without(host: string, file: string, look: () => Promise<void>): Promise<void> {
+    await shell(world.lab, host, `mv ${file} ${file}.away`)
+    try {
+      await look()
+    } finally {
+      await shell(world.lab, host, `mv ${file}.away ${file}`)
+    }
+  }
+
+  test('has not read an authority that was changed after its start', async () => {
+    const host = acting.environment.hosts(await acting.environment.inventory()).host('h1')
+    const changed = () => changedSinceStart(host, '/var/lib/etcd', [`${pki}/ca.crt`, `${pki}/server.crt`])
+    expect(await changed()).toEqual([])
+    await until('the change to count', async () => {
+      await shell(world.lab, 'h1', `touch ${pki}/ca.crt`)
+      return (await changed()).length > 0
+    })
+    expect(await changed()).toEqual([`${pki}/ca.crt`])
+  }, 60_000)
+
+  test('answers on an open connection without its key, and on no new one', async () => {
+    expect(await advice()).toMatch(/3 of 3 members healthy/)
+    await without('h2', `${pki}/server.key`, async () => {
+      expect(await advice()).toMatch(/etcd-2 answers on an open connection, but not on a new one/)
+    })
+  }, 120_000)
+
+  test('is not given allowed names while its peer certificate cannot be read', async () => {
+    const certificate = await shell(world.lab, 'h2', '. /etc/etcd/etcd.env; printf %s "$ETCD_PEER_CERT_FILE"')
+    await without('h2', certificate, async () => {
+      expect(
+        await acting.act('etcd.reconfigure.check', { settings: ['peer-cert-allowed-cn=etcd'] }),
+      ).toMatchObject({
+        problems: expect.arrayContaining([
+          expect.stringMatching(/^Whether the others would accept h2 is unknown/),
+        ]),
+      })
+    })
+  }, 120_000)
+
+  test('calls its peers through a proxy, whose password stays hidden', async () => {
+    await untilSound(world, 3)
+    const proxy = 'HTTPS_PROXY=http://ops:Hidden-4711@127.0.0.1:9'
+    await shell(
+      world.lab,
+      'h3',
+      `echo ${proxy} >>/etc/etcd/etcd.env; systemctl --no-block restart etcd.service`,
+    )
+    await until('the hint', async () => (await advice()).includes('etcd on h3 has HTTPS_PROXY set'), 90_000)
+    expect(await advice()).not.toMatch(/Hidden-4711/)
+  }, 180_000)
+})
