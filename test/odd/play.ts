@@ -116,14 +116,24 @@ class Play {
     return sight
   }
 
-  /** A claim is false if the witness contradicts it both before and after the inspection. */
-  async #inspect(site: Site, before: Sight, cause?: RegExp): Promise<Diagnosis> {
+  /**
+   * A claim is false if the witness contradicts it both before and after the inspection. Members in a crash loop may
+   * serve for a moment in between. If their logs show that, the inspection is repeated.
+   */
+  async #inspect(site: Site, before: Sight, cause?: RegExp, repeats = 2): Promise<Diagnosis> {
     this.stage = 'diagnosis'
+    const beganMs = Date.now()
     const { end, message, outputs } = await site.operator.run('etcd-inspect', { cluster: site.lab.cluster })
     if (end !== 'done') raise(`etcd-inspect failed: ${message}`)
     const diagnosis = outputs as unknown as Diagnosis
-    if (judgeDiagnosis(diagnosis, before, cause) !== undefined)
-      raise(judgeDiagnosis(diagnosis, await site.witness.look(), cause))
+    if (judgeDiagnosis(diagnosis, before, cause) === undefined) return diagnosis
+    const after = await site.witness.look()
+    const complaint = judgeDiagnosis(diagnosis, after, cause)
+    if (complaint !== undefined && repeats > 0 && (await site.witness.servedBriefly(beganMs, after))) {
+      this.#tell('served for a moment')
+      return this.#inspect(site, after, cause, repeats - 1)
+    }
+    raise(complaint)
     return diagnosis
   }
 

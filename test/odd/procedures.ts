@@ -11,8 +11,12 @@ const isListed = ({ listed }: Sight, name: string | undefined) =>
 const allServe = ({ serving, listed }: Sight): boolean =>
   listed.length > 0 && serving.length === listed.length
 
+const started = ({ listed }: Sight): number => listed.filter(({ name }) => name !== '').length
+
+/** A member that was added for a new host and never started may be one of the new ones. */
 const grewBy = (count: number) => (after: Sight, before: Sight) =>
-  after.listed.length === before.listed.length + count &&
+  started(after) === started(before) + count &&
+  after.listed.length <= before.listed.length + count &&
   after.serving.length === before.serving.length + count
 
 const allRestarted = (after: Sight, before: Sight): boolean =>

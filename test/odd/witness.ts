@@ -163,6 +163,20 @@ export class Witness {
     }
   }
 
+  /** Returns true if a member that does not serve now has logged since `sinceMs` that it serves. */
+  async servedBriefly(sinceMs: number, { serving }: Sight): Promise<boolean> {
+    const down = this.places.filter(
+      ({ host, machine }) => this.lab.state(machine) === 'up' && !serving.some((one) => one.host === host),
+    )
+    const since = `--since=@${Math.floor(sinceMs / 1000)}`
+    const logs = await Promise.all(
+      down.map(({ machine, unit }) =>
+        this.lab.run(machine, ['journalctl', '--output=cat', since, '-u', unit]),
+      ),
+    )
+    return logs.some(({ stdout }) => stdout.includes('ready to serve client requests'))
+  }
+
   /** Looks until `holds`, or until the time is over. Returns the last sight. */
   async settle(holds: (sight: Sight) => boolean | Promise<boolean>, timeoutMs = 30_000): Promise<Sight> {
     const deadline = Date.now() + timeoutMs
