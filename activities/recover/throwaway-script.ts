@@ -17,6 +17,9 @@ export const didNotStart = 'a throw-away etcd did not start with'
  *   ctl …                               runs etcdctl on it
  *   throwaway_stop                      stops it and waits until it is gone
  *
+ * If the data has access control and the inventory no login for it, etcd is started again with a new certificate whose
+ * name is `root`. That user always exists. Source: etcd, `AuthInfoFromTLS` and `AuthEnable` in server/auth/store.go.
+ *
  * The caller may define `throwaway_clean`, which always runs on exit. `fail TEXT` ends the script.
  * The quota is far above the size of usual databases. With the default quota, a large database would raise an alarm that
  * stays in the data. The quota is not higher still, because etcd maps that much memory.
@@ -30,14 +33,21 @@ nap() { sleep 0.2 2>/dev/null || sleep 1; }
 throwaway_pid=
 throwaway_url=
 gone() { [ -z "$throwaway_pid" ] || [ -z "$(stamp "$throwaway_pid")" ]; }
-ctl() { ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=2s --command-timeout=60s "$@"; }
+throwaway_keys=
+ctl() (
+  if [ -n "$throwaway_keys" ]; then
+    unset ETCDCTL_USER
+    set -- --cert="$throwaway_keys/crt" --key="$throwaway_keys/key" --insecure-skip-tls-verify "$@"
+  fi
+  ETCDCTL_API=3 exec "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=2s --command-timeout=60s "$@"
+)
 
 throwaway_exit() {
   code=$?
   trap '' HUP INT TERM
   throwaway_stop
   throwaway_clean
-  rm -f "$mark" "$mark.log"
+  rm -rf "$mark" "$mark.log" ${'$'}{throwaway_keys:+"$throwaway_keys"}
   exit "$code"
 }
 throwaway_clean() { :; }
@@ -102,9 +112,10 @@ throwaway_start() {
   attempts=0
   while :; do
     throwaway_client=$(free_port) && throwaway_peer=$(free_port) || exit 85
-    throwaway_url=http://127.0.0.1:$throwaway_client
+    throwaway_url=http${'$'}{throwaway_keys:+s}://127.0.0.1:$throwaway_client
     throwaway_launch "$@"
-    throwaway_serves && return
+    throwaway_serves
+    case $? in 0) return ;; 2) throwaway_become_root; continue ;; esac
     attempts=$((attempts + 1))
     if grep -q 'address already in use' "$mark.log" && [ "$attempts" -lt 5 ]; then continue; fi
     { grep -E '^(\{"level":"(fatal|panic)"|panic: |fatal error: )' "$mark.log" || tail -n 1 "$mark.log"; } |
@@ -113,11 +124,22 @@ throwaway_start() {
   done
 }
 
+throwaway_become_root() {
+  [ -z "$throwaway_keys" ] || fail "the access control of the data in $throwaway_data does not accept the user root"
+  throwaway_stop
+  throwaway_keys=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-root.XXXXXX") || exit 1
+  openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=root -keyout "$throwaway_keys/key" -out "$throwaway_keys/crt" 2>/dev/null &&
+    give "$throwaway_keys" "$throwaway_user" ||
+    fail "the data in $throwaway_data has access control: install openssl on this host, or name a user with the role root under auth in the inventory"
+}
+
 # Removes etcd's settings from the environment, because etcd would use them beside its flags.
 unset_settings() { for setting in $(env | sed -n 's/^\(ETCD_[A-Z0-9_]*\)=.*/\1/p'); do unset "$setting"; done; }
 
 throwaway_launch() {
   unset_settings
+  [ -z "$throwaway_keys" ] || set -- "$@" --client-cert-auth --trusted-ca-file "$throwaway_keys/crt" \
+    --cert-file "$throwaway_keys/crt" --key-file "$throwaway_keys/key"
   (
     as_owner "$throwaway_user" "$bin/etcd" --name "$throwaway_name" --data-dir "$throwaway_data" \
       --listen-client-urls "$throwaway_url" \
@@ -149,12 +171,12 @@ watch_time() {
   throwaway_watch=$!
 }
 
+# Returns 1 if etcd has ended, and 2 if it turns the user away.
 throwaway_serves() {
   while :; do
     gone && { wait "$throwaway_pid" 2>/dev/null; throwaway_pid=; kill "$throwaway_watch" 2>/dev/null; return 1; }
     if ctl --command-timeout=2s get --limit=1 --keys-only quorate-throwaway >/dev/null 2>"$mark.said"; then rm -f "$mark.said"; return; fi
-    # With access control, these errors also prove that the quorum answers.
-    if grep -q -e 'user name is empty' -e 'permission denied' "$mark.said"; then rm -f "$mark.said"; return; fi
+    ! grep -q -e 'user name is empty' -e 'permission denied' -e 'authentication failed' "$mark.said" || return 2
     ! grep -q 'corrupt cluster' "$mark.said" ||
       fail "the data in $throwaway_data has the alarm CORRUPT, so etcd serves nothing from it: restore a backup from before the alarm"
     nap
