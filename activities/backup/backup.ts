@@ -6,7 +6,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import { encryptedTo } from './age.ts'
 import type { Manifest } from './manifest.ts'
 import { loginReadable } from './etcdctl-access.ts'
-import { backupSource, backupStore, canTakeOn, recipientsValid } from './preconditions.ts'
+import { backupSource, backupStore, canTakeOn, recipientsValid, sourceHosts } from './preconditions.ts'
 import { sendFile } from './send-file.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
 import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
@@ -30,7 +30,12 @@ export const backup = defineAction({
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to back up'),
-    avoid: z.string().default('').describe('A host not to take it from, such as the one to be changed next'),
+    avoid: z
+      .string()
+      .default('')
+      .describe(
+        'A host not to take it from, such as the one to be changed next, unless it has the only member',
+      ),
     beforeDefragment: z
       .boolean()
       .default(false)
@@ -74,7 +79,7 @@ export const backup = defineAction({
     // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
-    const sources = await sourcesOf(context, seen, { avoid, differing })
+    const sources = await sourcesOf(context, seen, { hosts: sourceHosts(cluster, avoid), differing })
     const { member, place, staying, taken } = await fromFirstAble(sources, seen, async (source) => {
       const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
       if (room.is !== 'yes') return room.why
@@ -134,12 +139,15 @@ function encryption({ backup: store }: Cluster) {
 async function sourcesOf(
   context: ActionContext,
   seen: Inspection,
-  { avoid, differing }: { readonly avoid: string; readonly differing: readonly string[] },
+  { hosts, differing }: Readonly<Record<'hosts' | 'differing', readonly string[]>>,
 ): Promise<readonly MemberView[]> {
   const able = seen.members
     .filter(
       (member) =>
-        member.healthy && !member.isLearner && member.host !== avoid && !differing.includes(member.name),
+        member.healthy &&
+        !member.isLearner &&
+        hosts.includes(member.host) &&
+        !differing.includes(member.name),
     )
     .toSorted(
       (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EtcdLayout } from '../../dsl/inventory/inventory.ts'
+import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../action/action.ts'
 import { jobKey } from '../action/job-key.ts'
 import { allOf, type Answer, no, unknown, yes } from '../common/answer.ts'
@@ -34,6 +34,12 @@ interface Backing extends OfCluster {
   readonly beforeDefragment: boolean
 }
 
+/** Returns the hosts from which a backup may be taken. The host of an only member cannot be avoided. */
+export function sourceHosts({ members }: Cluster, avoid: string): readonly string[] {
+  const hosts = Object.values(members)
+  return hosts.length === 1 ? hosts : hosts.filter((host) => host !== avoid)
+}
+
 /** Which members are healthy, the action finds out when it chooses one. */
 export const backupSource: Precondition<Backing> = {
   name: 'backup-source',
@@ -42,10 +48,7 @@ export const backupSource: Precondition<Backing> = {
   establishedBy: startingActions,
   onAnyHost: true,
   check: async (asked, context) => {
-    const hosts = Object.values(clusterNamed(context.inventory, asked.cluster).members).filter(
-      (host) => host !== asked.avoid,
-    )
-    if (hosts.length === 0) return no('There is no member to take a backup from.')
+    const hosts = sourceHosts(clusterNamed(context.inventory, asked.cluster), asked.avoid)
     // One host is enough. The next one is asked when one cannot, or has been silent for two seconds.
     const answers: Promise<Answer>[] = []
     for (const host of hosts) {

@@ -7,12 +7,11 @@ import { canCreateLog } from '../../host/files/places.ts'
 import { logApart, whyNotAlike } from '../../host/files/names.ts'
 import { attempt } from '../../common/failure.ts'
 import { clockOffset, diskUsage, hostFacts } from '../../host/look/facts.ts'
-import { jobKey } from '../../action/job-key.ts'
-import { whileListening } from '../../host/look/listener.ts'
 import { portsSeenFrom } from '../../host/look/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { clusterNamed, hostOfMember, layoutOn, memberOn } from '../../common/look-up.ts'
 import { readMember } from '../config/settings-on-host.ts'
+import { connections } from './destination-network.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
 import { serviceState } from '../managers/manager.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
@@ -21,7 +20,7 @@ import { hostsOf } from '../client/pool.ts'
 export const destinationCheck = defineAction({
   name: 'etcd.destination.check',
   title: 'check that a member can run on another host',
-  doc: 'Checks a host that a member may move to: SSH, architecture, etcd version, existing data, disk space, free ports and clock. Checks that its certificates are valid, contain its address and are signed by a trusted authority. Checks the connections to and from all peers, with a temporary listener on its peer port. Checks that etcd can be configured there and can listen on its addresses. The running member must match its configuration files. For a move every other host of the cluster must answer too, because the start checks them for data of the member. Changes nothing. Reports each problem as a sentence with what to do.',
+  doc: 'Checks a host that a member may move to: SSH, architecture, etcd version, existing data, disk space, free ports and clock. Checks that its certificates are valid, contain its address and are signed by a trusted authority. Checks the connections to and from all peers, with a temporary listener on its peer port, or with the member that is replaced there. Checks that etcd can be configured there and can listen on its addresses. The running member must match its configuration files. For a move every other host of the cluster must answer too, because the start checks them for data of the member. Changes nothing. Reports each problem as a sentence with what to do.',
   effect: 'read',
   subject: ['host', 'member'],
   input: z.strictObject({
@@ -171,6 +170,7 @@ async function gather(
   const hasOldMember =
     replacing && (dirs.inPlace?.open === 'yes' || (await serviceState(target, there)) !== 'stopped')
   const canListen = hasEtcd && !hasOldMember && ports.every((state) => state === 'closed')
+  const listener = hasOldMember ? 'old member' : hasEtcd && ports[1] === 'closed' ? 'test' : 'none'
   const unlike = whyNotAlike({ host: from, place: here }, { host: to, place: there })
   const hasProgram = facts.etcd === sourceFacts.etcd
   const obstacles = await startObstacles(cluster, { member, from, to, canListen, hasProgram }, context)
@@ -191,12 +191,7 @@ async function gather(
     certificates: obstacles.certificates,
     clockSkewMs: ownClock.ms - sourceClock.ms,
     clockWithinMs: Math.ceil(ownClock.withinMs + sourceClock.withinMs),
-    ways: await connections(
-      cluster,
-      { to, peers },
-      hasEtcd && !hasOldMember && ports[1] === 'closed',
-      context,
-    ),
+    ways: await connections(cluster, { to, peers }, listener, context),
   }
 }
 
@@ -214,45 +209,4 @@ async function logRoom(from: Located, to: Located): Promise<Pick<Destination, 'l
     hostFacts(to.host, { ...to.layout, dataDir: path }),
   ])
   return { log: { path, bytes, freeBytes, parent } }
-}
-
-/** Tries the peer ports of all other members from the new host, and its peer port from their hosts. */
-async function connections(
-  cluster: Cluster,
-  { to, peers }: Pick<Move, 'to' | 'peers'>,
-  canListen: boolean,
-  context: ActionContext,
-): Promise<Destination['ways']> {
-  const ports = peers.map((peer) => ({
-    address: layoutOn(cluster, peer).address,
-    port: layoutOn(cluster, peer).peerPort,
-  }))
-  const out = await portsSeenFrom(context.host(to), ports)
-  const back = canListen ? await connectionsBack(peers, to, layoutOn(cluster, to), context) : undefined
-  return {
-    out: peers.map((peer, index) => ({ peer, state: out[index] ?? 'unknown' })),
-    ...back,
-  }
-}
-
-async function connectionsBack(
-  peers: readonly string[],
-  to: string,
-  there: EtcdLayout,
-  context: ActionContext,
-) {
-  const at = { address: there.address, port: there.peerPort }
-  const { signal } = context
-  const listening = { host: context.host(to), at, binDir: there.binDir, key: jobKey(context), signal }
-  const tried = await attempt(() =>
-    whileListening(listening, () =>
-      Promise.all(
-        peers.map(async (peer) => {
-          const [state = 'unknown'] = await portsSeenFrom(context.host(peer), [at])
-          return { peer, state }
-        }),
-      ),
-    ),
-  )
-  return 'why' in tried ? { cannotListen: tried.why } : { back: tried.value }
 }

@@ -126,7 +126,7 @@ test.each<[string, Partial<Destination>, string]>([
   [
     "being out of a peer's reach",
     { ways: { out: [], back: [{ peer: 'p', state: 'closed' }] } },
-    'p cannot connect to the peer port 2380 of new, where a test listener runs. Open the port in the firewall.',
+    'p cannot connect to the peer port 2380 of new, although it is open there. Open the port in the firewall.',
   ],
   [
     'a port that cannot be listened on',

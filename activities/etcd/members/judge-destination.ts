@@ -176,7 +176,7 @@ function network({ host, layout, ways }: Destination): readonly string[] {
       .filter(closed)
       .map(
         ({ peer }) =>
-          `${peer} cannot connect to the peer port ${layout.peerPort} of ${host}, where a test listener runs. Open the port in the firewall.`,
+          `${peer} cannot connect to the peer port ${layout.peerPort} of ${host}, although it is open there. Open the port in the firewall.`,
       ),
     ...(ways.cannotListen === undefined ? [] : [ways.cannotListen]),
   ]
