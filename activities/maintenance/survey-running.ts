@@ -60,7 +60,8 @@ export function warningsIn(host: string, log: string): string {
 
 const warning = /^\{"level":"(?:warn|error)"|^\S+\t(?:warn|error)\t|^[\d-]+ [\d:.]+ [WE] \| /
 /** The lines of etcd 3.4 in the journal have no level. */
-const warningWithoutLevel = /^(?:rejected connection|health check for peer|request cluster ID mismatch|failed to|cannot) /
+const warningWithoutLevel =
+  /^(?:rejected connection|health check for peer|request cluster ID mismatch|failed to|cannot) /
 
 /** Every member without a quorum logs these, whatever the cause. Slow requests are logged with their keys. */
 const consequences =

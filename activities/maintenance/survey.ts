@@ -22,7 +22,7 @@ import { examineStart } from './survey-start.ts'
 import { defaultWorthBytes, worthDefragmenting } from './fragmentation.ts'
 import { quotaBytesOf } from './quota.ts'
 import { adviceFor } from './survey-advice.ts'
-import { certificateSeen, surveyHost } from './survey-host.ts'
+import { afterRestart, certificateSeen, surveyHost } from './survey-host.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './survey-report.ts'
 import {
   type CertificateSeen,
@@ -54,7 +54,7 @@ export const survey = defineAction({
   }),
   run: async ({ cluster: name, hash }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const [members, hosts, own] = await Promise.all([
+    const [members, atFirst, own] = await Promise.all([
       lookAtMembers(context, cluster, hash),
       Promise.all(
         [...hostsOf(cluster), ...(cluster.leftOut ?? [])].map((host) => surveyHost(context, cluster, host)),
@@ -62,6 +62,10 @@ export const survey = defineAction({
       ownCertificates(cluster),
     ])
     const { etcd, databases } = members
+    const hosts =
+      etcd.quorumLives === 'yes'
+        ? atFirst
+        : await Promise.all(atFirst.map((host) => afterRestart(context, cluster, host)))
     const before = hosts.map(({ seen }) => seen)
     const [examined, quorum, controlPlane, isCompacted, troubled, readdressed] = await Promise.all([
       Promise.all(before.map((seen) => examineStart(context, cluster, seen, etcd))),

@@ -5,6 +5,7 @@ import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../
 import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/world.ts'
 
+const hosts = ['h1', 'h2', 'h3']
 const pki = '/etc/etcd/pki'
 
 /** Faults that only the running process shows, or that it hides. */
@@ -65,12 +66,29 @@ describeOnHosts('an etcd that runs', () => {
   test('calls its peers through a proxy, whose password stays hidden', async () => {
     await untilSound(world, 3)
     const proxy = 'HTTPS_PROXY=http://ops:Hidden-4711@127.0.0.1:9'
-    await shell(
-      world.lab,
-      'h3',
-      `echo ${proxy} >>/etc/etcd/etcd.env; systemctl --no-block restart etcd.service`,
-    )
+    const restart = `echo ${proxy} >>/etc/etcd/etcd.env; systemctl --no-block restart etcd.service`
+    await Promise.all(hosts.map((host) => shell(world.lab, host, restart)))
     await until('the hint', async () => (await advice()).includes('etcd on h3 has HTTPS_PROXY set'), 90_000)
     expect(await advice()).not.toMatch(/Hidden-4711/)
+  }, 180_000)
+
+  test('without a quorum, is not taken for stopped while systemd waits to start it again', async () => {
+    const unit = '[Service]\\nTimeoutStartSec=8\\nRestart=always\\nRestartSec=8'
+    for (const host of hosts) {
+      await world.lab.stopEtcd(host)
+      await world.lab.cutOff(host, { from: hosts.filter((other) => other !== host), ports: [2380] })
+    }
+    const dropIn = '/etc/systemd/system/etcd.service.d'
+    const script = `mkdir -p ${dropIn} && printf '${unit}\\n' >${dropIn}/soon.conf && systemctl daemon-reload`
+    await Promise.all(
+      hosts.map((host) => shell(world.lab, host, `${script} && systemctl --no-block start etcd`)),
+    )
+    const state = () => shell(world.lab, 'h3', 'systemctl show --value --property=SubState etcd')
+    await until('systemd to end the start', async () => (await state()).includes('auto-restart'))
+    const patient = `sed -i /Timeout/d ${dropIn}/soon.conf && systemctl daemon-reload`
+    await Promise.all(hosts.map((host) => shell(world.lab, host, patient)))
+    expect(await acting.act('etcd.survey')).toMatchObject({
+      next: { kind: 'person', text: expect.stringMatching(/whether they reach each other/) },
+    })
   }, 180_000)
 })
