@@ -105,6 +105,8 @@ export interface Precondition<Input> {
   readonly establishedBy?: readonly string[]
   /** Set if those actions can make the check true from another host too. */
   readonly onAnyHost?: true
+  /** Set if the action fails without any effect where this is false. It then saves the round trip of the check. */
+  readonly failsEarly?: true
   /**
    * Only reads. An action may run twice, so the check must also pass when the action is half done, and when it is done
    * unless its `probe` sees that. Anything but `yes` refuses the action.
@@ -238,7 +240,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
   const input = checked.data
   return {
-    preconditions: preconditions.map((precondition) => bind(precondition, input)),
+    preconditions: preconditions.filter(({ failsEarly }) => !failsEarly).map((one) => bind(one, input)),
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disrupts && { disrupts: disrupts(input) }),

@@ -217,7 +217,7 @@ class MemberChannel implements Channel {
 }
 
 /** A longer read may be slow because it is much work, which is not to be doubled. */
-const longestRepeatedMs = 5000
+export const longestRepeatedMs = 5000
 const judgingMs = 2000
 const closedChannel: NoWay = { silence: 'unknown', words: 'the worker has closed its connections' }
 

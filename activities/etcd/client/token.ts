@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
-import { type Channel, onlyReads } from './channel.ts'
+import { type Channel, longestRepeatedMs, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
 import { secretValue } from '../../redact/secret-value.ts'
 import { secrets } from '../../redact/secrets.ts'
@@ -47,7 +47,7 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
  *
  * A token ends in a raft index, and etcd holds the call until it has applied that index (`isValidSimpleToken` in
  * server/auth/simple_token.go). A restored cluster has a shorter log, so it neither answers nor rejects an older token.
- * Therefore a call that has waited for half its time logs in anew, and a read that timed out is then sent again.
+ * Therefore a short read that has waited for half its time logs in anew, and is sent again if it times out.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
@@ -77,13 +77,15 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       const renew = () => keeper.renew(channel, used, options.timeoutMs)
       let fresh: string | undefined
       const doubt = async () => (fresh = await renew().catch(() => undefined))
-      const timer = used === undefined ? undefined : setTimeout(() => void doubt(), options.timeoutMs / 2)
+      const doubts =
+        used !== undefined && options.timeoutMs <= longestRepeatedMs && onlyReads(method, request)
+      const timer = doubts ? setTimeout(() => void doubt(), options.timeoutMs / 2) : undefined
       try {
         return await send(used).finally(() => clearTimeout(timer))
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error
         if (needsNewToken(error, used)) return send(await renew())
-        if (fresh && error.code === 'noAnswerInTime' && onlyReads(method, request)) return send(fresh)
+        if (fresh && error.code === 'noAnswerInTime') return send(fresh)
         throw error
       }
     },

@@ -12,7 +12,14 @@ import { isFenced } from '../managers/manager.ts'
 import { leavingFrom, whyNoQuorumLeft } from './left-behind.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { isStopped, serviceFacts, whyNotStopped } from '../managers/proof.ts'
-import { comesBack, onHosts, runsAlready, serviceManagerRight, startPreconditions } from './preconditions.ts'
+import {
+  comesBack,
+  jobStorable,
+  onHosts,
+  runsAlready,
+  serviceManagerRight,
+  startPreconditions,
+} from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/text/text.ts'
@@ -88,7 +95,7 @@ export const serviceStop = defineAction({
       .describe('True if the run replaces the certificates before the next start'),
   }),
   output: stopped,
-  preconditions: [serviceManagerRight, comesBack],
+  preconditions: [serviceManagerRight, jobStorable, comesBack],
   timeoutMs: 120_000,
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   foresees: ({ host }, model) => memberStopped(model, host),
@@ -252,7 +259,7 @@ export const serviceDisable = defineAction({
   input,
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always false') }),
-  preconditions: [serviceManagerRight],
+  preconditions: [serviceManagerRight, jobStorable],
   run: async (asked, context) => {
     await switchService(asked, context, 'disable')
     return { enabled: false }
@@ -268,7 +275,7 @@ export const serviceEnable = defineAction({
   input,
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always true') }),
-  preconditions: [serviceManagerRight],
+  preconditions: [serviceManagerRight, jobStorable],
   run: async (asked, context) => {
     await switchService(asked, context, 'enable')
     return { enabled: true }

@@ -5,6 +5,7 @@ import { answerOf } from '../../common/answer-of.ts'
 import { attempt } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
+import { canStoreJob } from '../../host/look/work-directory.ts'
 import { EtcdError } from '../client/errors.ts'
 import { asChanges } from '../config/config-plan.ts'
 import { serviceFacts } from '../managers/proof.ts'
@@ -23,6 +24,14 @@ export const serviceManagerRight: Precondition<Where> = {
     const { host, layout } = placeOf(where, context)
     return answerOf(() => refuseStaticPod(host, layout))
   },
+}
+
+export const jobStorable: Precondition<Where> = {
+  name: 'job-storable',
+  requires: 'The work directory of the host is writable, and its disk is not full.',
+  inputs: ['cluster', 'host'],
+  failsEarly: true,
+  check: (where, context) => canStoreJob(placeOf(where, context).host),
 }
 
 /** Makes a precondition for one host into one for several. */
@@ -74,6 +83,7 @@ const startsWith =
 /** What every start needs. */
 export const startPreconditions: readonly Precondition<Where>[] = [
   serviceManagerRight,
+  jobStorable,
   {
     name: 'service-installed',
     requires:

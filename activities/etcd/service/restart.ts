@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../../action/action.ts'
 import { inTurn } from '../managers/scripts.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
-import { restartSound, serviceManagerRight } from './preconditions.ts'
+import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
 
@@ -28,7 +28,7 @@ export const serviceRestart = defineAction({
     proven: provenField,
   }),
   timeoutMs: 300_000,
-  preconditions: [serviceManagerRight, restartSound],
+  preconditions: [serviceManagerRight, jobStorable, restartSound],
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
