@@ -57,14 +57,17 @@ async function untilOpen(
   await Promise.race([open, ended])
 }
 
-/** Listens until the mark file is deleted, for 30 s at most. Arguments: etcd, address, mark file. */
+/**
+ * Listens until the mark file is deleted, for 30 s at most. Arguments: etcd, address, mark file. It prints empty lines, so
+ * that it ends when the worker dies. The next try would otherwise find the port taken.
+ */
 const listenScript = String.raw`
 mkdir -p "$(dirname "$3")" && : >"$3" || exit 1
 "$1" gateway start --listen-addr="$2" --endpoints=127.0.0.1:1 </dev/null >/dev/null 2>"$3.log" &
 pid=$!
 trap 'kill "$pid" 2>/dev/null; rm -f "$3" "$3.log"' EXIT
-trap 'exit 1' HUP INT TERM
+trap 'exit 1' HUP INT TERM PIPE
 n=0
-while [ -e "$3" ] && kill -0 "$pid" 2>/dev/null && [ "$n" -lt 600 ]; do sleep 0.05; n=$((n + 1)); done
+while [ -e "$3" ] && kill -0 "$pid" 2>/dev/null && [ "$n" -lt 600 ]; do echo || exit 1; sleep 0.05; n=$((n + 1)); done
 kill -0 "$pid" 2>/dev/null || { cat "$3.log" >&2; exit 1; }
 `
