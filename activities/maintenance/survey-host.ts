@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, EtcdLayout } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../action/action.ts'
 import { certificateExpiries } from '../etcd/config/certificates.ts'
@@ -59,26 +58,6 @@ export async function surveyHost(
   ])
   const seen = Object.assign({ ...blank, reachable: true }, ...parts)
   return { seen, ways: blank.leftOut ? [] : (ways ?? []), unknown }
-}
-
-/**
- * Checks a host again if its service manager is about to start a sound etcd. Without a quorum etcd never reports that it
- * is ready, so systemd ends it after 90 s, and installers let it start again after up to 10 s.
- * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
- */
-export async function afterRestart(
-  context: ActionContext,
-  cluster: Cluster,
-  first: HostSurvey,
-): Promise<HostSurvey> {
-  const { host, service, lastStart } = first.seen
-  if (service !== 'restarting' || lastStart.remedy !== 'start') return first
-  for (let waited = 0; waited < 15; waited++) {
-    const state = await attempt(() => serviceState(context.host(host), layoutOn(cluster, host)))
-    if ('why' in state || state.value !== 'restarting') break
-    await sleep(1000, undefined, { signal: context.signal })
-  }
-  return surveyHost(context, cluster, host)
 }
 
 /** Returns a host about which nothing is known yet. */

@@ -17,17 +17,19 @@ import { controlPlane as controlPlaneOutput } from '../kubernetes/judge.ts'
 import { lookAtAddresses, placesAfter } from '../readdress/look.ts'
 import { sshLine } from './command-line.ts'
 import { findMoves, setAsideByRestore } from './interrupted.ts'
+import { awaitRestarts } from './survey-restart.ts'
 import { examineRunning } from './survey-running.ts'
 import { examineStart } from './survey-start.ts'
 import { defaultWorthBytes, worthDefragmenting } from './fragmentation.ts'
 import { quotaBytesOf } from './quota.ts'
 import { adviceFor } from './survey-advice.ts'
-import { afterRestart, certificateSeen, surveyHost } from './survey-host.ts'
+import { certificateSeen, surveyHost } from './survey-host.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './survey-report.ts'
 import {
   type CertificateSeen,
   type DatabaseSeen,
   type HostSeen,
+  type Survey,
   type Surveyed,
   surveyed,
 } from './survey-view.ts'
@@ -54,64 +56,67 @@ export const survey = defineAction({
   }),
   run: async ({ cluster: name, hash }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const [members, atFirst, own] = await Promise.all([
-      lookAtMembers(context, cluster, hash),
-      Promise.all(
-        [...hostsOf(cluster), ...(cluster.leftOut ?? [])].map((host) => surveyHost(context, cluster, host)),
-      ),
-      ownCertificates(cluster),
-    ])
-    const { etcd, databases } = members
-    const hosts =
-      etcd.quorumLives === 'yes'
-        ? atFirst
-        : await Promise.all(atFirst.map((host) => afterRestart(context, cluster, host)))
-    const before = hosts.map(({ seen }) => seen)
-    const [examined, quorum, controlPlane, isCompacted, troubled, readdressed] = await Promise.all([
-      Promise.all(before.map((seen) => examineStart(context, cluster, seen, etcd))),
-      members.unknown.length > 0 ? unasked(members.unknown) : quorumOf(context, cluster, etcd),
-      controlPlaneOf(context, cluster, etcd),
-      isFullWithoutHistory(context, name, etcd),
-      examineRunning(context, cluster, { etcd, hosts: before }),
-      etcd.quorumLives === 'yes' ? [] : readdressedOf(context, cluster, before),
-    ])
-    const seen = examined.map((each) => each.seen)
-    const running = troubled.map((each) => each.seen)
-    const voters = (quorum.lost !== 'no' && quorum.voters) || etcd.voters
-    const facts = {
-      etcd: {
-        ...etcd,
-        voters,
-        quorum: quorumOfVoters(voters),
-        problems: [...etcd.problems, ...running.flatMap(({ closed }) => closed || [])],
-      },
-      databases,
-      hosts: seen,
-      ways: hosts.flatMap(({ ways }) => ways),
-      certificates: own.certificates,
-      moves: await findMoves(context, cluster, { etcd, hosts: seen }),
-      unknown: [
-        ...etcd.members.flatMap(({ name: member, serves }) =>
-          serves === 'unknown' ? `Whether ${member} serves.` : [],
-        ),
-        ...[members, own, ...hosts, ...examined, ...troubled].flatMap(({ unknown }) => unknown),
-      ],
-    }
-    const found = { ...facts, cluster: name, quorum, controlPlane, isCompacted, running, readdressed }
-    const advice = adviceFor(found, (host, script) => sshLine(context.inventory, host, script))
-    return {
-      summary: summaryOf(found),
-      advice: advice.all.map(({ text }) => text),
-      next: advice.next,
-      runbooks: [...new Set(advice.all.map(({ runbook }) => runbook).filter(Boolean))],
-      setAside: quorum.lost === 'no' ? [] : setAsideByRestore(seen),
-      memberLines: memberLines(found),
-      hostLines: hostLines(found),
-      networkLines: networkLines(found),
-      ...facts,
-    }
+    const first = await lookAtAll(context, cluster, hash)
+    const isStale = first.etcd.quorumLives !== 'yes' && (await awaitRestarts(context, cluster, first.hosts))
+    return isStale ? lookAtAll(context, cluster, hash) : first
   },
 })
+
+async function lookAtAll(context: ActionContext, cluster: Cluster, hash: boolean): Promise<Survey> {
+  const { name } = cluster
+  const [members, hosts, own] = await Promise.all([
+    lookAtMembers(context, cluster, hash),
+    Promise.all(
+      [...hostsOf(cluster), ...(cluster.leftOut ?? [])].map((host) => surveyHost(context, cluster, host)),
+    ),
+    ownCertificates(cluster),
+  ])
+  const { etcd, databases } = members
+  const before = hosts.map(({ seen }) => seen)
+  const [examined, quorum, controlPlane, isCompacted, troubled, readdressed] = await Promise.all([
+    Promise.all(before.map((seen) => examineStart(context, cluster, seen, etcd))),
+    members.unknown.length > 0 ? unasked(members.unknown) : quorumOf(context, cluster, etcd),
+    controlPlaneOf(context, cluster, etcd),
+    isFullWithoutHistory(context, name, etcd),
+    examineRunning(context, cluster, { etcd, hosts: before }),
+    etcd.quorumLives === 'yes' ? [] : readdressedOf(context, cluster, before),
+  ])
+  const seen = examined.map((each) => each.seen)
+  const running = troubled.map((each) => each.seen)
+  const voters = (quorum.lost !== 'no' && quorum.voters) || etcd.voters
+  const facts = {
+    etcd: {
+      ...etcd,
+      voters,
+      quorum: quorumOfVoters(voters),
+      problems: [...etcd.problems, ...running.flatMap(({ closed }) => closed || [])],
+    },
+    databases,
+    hosts: seen,
+    ways: hosts.flatMap(({ ways }) => ways),
+    certificates: own.certificates,
+    moves: await findMoves(context, cluster, { etcd, hosts: seen }),
+    unknown: [
+      ...etcd.members.flatMap(({ name: member, serves }) =>
+        serves === 'unknown' ? `Whether ${member} serves.` : [],
+      ),
+      ...[members, own, ...hosts, ...examined, ...troubled].flatMap(({ unknown }) => unknown),
+    ],
+  }
+  const found = { ...facts, cluster: name, quorum, controlPlane, isCompacted, running, readdressed }
+  const advice = adviceFor(found, (host, script) => sshLine(context.inventory, host, script))
+  return {
+    summary: summaryOf(found),
+    advice: advice.all.map(({ text }) => text),
+    next: advice.next,
+    runbooks: [...new Set(advice.all.map(({ runbook }) => runbook).filter(Boolean))],
+    setAside: quorum.lost === 'no' ? [] : setAsideByRestore(seen),
+    memberLines: memberLines(found),
+    hostLines: hostLines(found),
+    networkLines: networkLines(found),
+    ...facts,
+  }
+}
 
 const unasked = (why: readonly string[]): Surveyed['quorum'] => ({
   lost: 'unknown',
