@@ -86,7 +86,7 @@ test.each([
     await backUp()
     await loseAllData()
     // A defragmentation alone brings the many keys below the quota at which they raised the alarm.
-    for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=2097152')
+    for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=1048576')
     const { outputs } = await (await start('etcd-restore-snapshot', { approved: true })).result()
     expect(outputs).toMatchObject({ agree: true, alarm: expect.stringMatching(alarm) })
   },

@@ -126,7 +126,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
   test('a bare database, until the command in the refusal has made a snapshot of it', async () => {
     const snapshotPath = copied((path) => truncateSync(path, readFileSync(path).length - 32))
     const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
-    const [command = 'false'] = /\(cat .*\.snapshot/.exec(await failureMessage(run)) ?? []
+    const [command = 'false'] = /\(cat .*\.snapshot'/.exec(await failureMessage(run)) ?? []
     execFileSync('sh', ['-c', command])
     expect(readFileSync(`${snapshotPath}.snapshot`).equals(readFileSync(snapshot.path))).toBe(true)
   }, 60_000)
