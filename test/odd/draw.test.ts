@@ -35,7 +35,8 @@ test('a campaign has every entry and only possible cases, whatever the seed', ()
       expect(cases.filter((each) => !isPossible(each))).toEqual([])
       expect(cases.filter(mustEndWell).length).toBeGreaterThan(campaignSize / 2)
     }),
-    { numRuns: 4 },
+    // The first draw of this seed has only 148 runs that must end well.
+    { numRuns: 4, examples: [[2_147_483_621]] },
   )
 })
 

@@ -77,6 +77,15 @@ export function drawCase(seed: number, number: number): Case {
   throw new Error(`No case can have ${due?.name}: the other entries exclude it.`)
 }
 
+const campaigns = new Map<number, readonly Case[]>()
+
+/** By chance too few runs of a seed may be of use. Its cases are then those of a seed that is derived from it. */
+function campaignOf(seed: number): readonly Case[] {
+  const cases = campaigns.get(seed) ?? Array.from({ length: campaignSize }, (_, at) => drawCase(seed, at + 1))
+  campaigns.set(seed, cases)
+  return cases.filter(mustEndWell).length > campaignSize / 2 ? cases : campaignOf(hashOf(seed, 'again'))
+}
+
 function dueIn(seed: number): ReadonlyMap<number, Entry> {
   const due = new Map<number, Entry>()
   for (const entry of entries) {
@@ -124,7 +133,7 @@ export function selectCases(text: string, seed: number): { title: string; drawn:
       const numbers = Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at)
       return numbers.map((number) => ({
         title: `seed ${seed} case ${number}`,
-        drawn: drawCase(seed, number),
+        drawn: campaignOf(seed)[number - 1] ?? drawCase(seed, number),
       }))
     })
 }
