@@ -57,12 +57,11 @@ interface Call {
 const methods = etcdMethods()
 
 /** Returns the arguments that every kind of call has. */
-function argumentsOf({ method }: Call, request: object, { timeoutMs, token }: CallLimits) {
+function argumentsOf({ method }: Call, request: object, { token }: CallLimits, deadline: number) {
   const { path, requestSerialize, responseDeserialize } = methodNamed(method)
   const metadata = new Metadata()
   if (token !== undefined) metadata.set('token', token)
-  const options = { deadline: Date.now() + timeoutMs }
-  return [path, requestSerialize, responseDeserialize, request, metadata, options] as const
+  return [path, requestSerialize, responseDeserialize, request, metadata, { deadline }] as const
 }
 
 /** Cancels a call when the signal aborts. Returns a function that ends this. */
@@ -74,12 +73,13 @@ function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }):
 }
 
 export async function* answers(target: Call, request: object, options: CallLimits): AsyncGenerator {
-  const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options))
+  const deadline = Date.now() + options.timeoutMs
+  const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options, deadline))
   const forget = cancelledBy(options.signal, call)
   try {
     yield* call
   } catch (error) {
-    throw isServiceError(error) ? etcdError(target, error, options.timeoutMs) : error
+    throw isServiceError(error) ? etcdError(target, error, options, deadline) : error
   } finally {
     forget()
     call.cancel()
@@ -90,12 +90,13 @@ const isServiceError = (error: unknown): error is ServiceError =>
   error instanceof Error && 'code' in error && 'details' in error
 
 export function unary(target: Call, request: object, options: CallLimits) {
+  const deadline = Date.now() + options.timeoutMs
   return new Promise<unknown>((resolve, reject) => {
     const call = target.client.makeUnaryRequest(
-      ...argumentsOf(target, request, options),
+      ...argumentsOf(target, request, options, deadline),
       (error, response) => {
         forget()
-        if (error) reject(etcdError(target, error, options.timeoutMs))
+        if (error) reject(etcdError(target, error, options, deadline))
         else resolve(response)
       },
     )
@@ -103,9 +104,18 @@ export function unary(target: Call, request: object, options: CallLimits) {
   })
 }
 
-function etcdError({ host, url, method }: Call, error: ServiceError, timeoutMs: number): EtcdError {
+function etcdError(
+  { host, url, method }: Call,
+  error: ServiceError,
+  { timeoutMs, signal }: CallLimits,
+  deadline: number,
+): EtcdError {
+  // etcd resets a call at its deadline (`operateHeaders` in grpc-go's internal/transport/http2_server.go). A busy worker
+  // reads that reset before its own timer fires.
+  const expired = error.code === status.CANCELLED && !signal?.aborted && Date.now() >= deadline
+  const grpcCode = expired ? status.DEADLINE_EXCEEDED : error.code
   const words =
-    error.code === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver')
+    grpcCode === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver')
       ? `no answer within ${timeoutMs} ms`
       : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the connection through SSH has ended')
   return new EtcdError({
@@ -113,7 +123,7 @@ function etcdError({ host, url, method }: Call, error: ServiceError, timeoutMs: 
     host,
     url,
     words: words.replace(/^etcdserver: /, ''),
-    grpcCode: error.code,
+    grpcCode,
   })
 }
 

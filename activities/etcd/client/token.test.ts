@@ -108,6 +108,18 @@ test('a token of a cluster with a longer log does not silence a member', async (
   }
 }, 60_000)
 
+test('a call that etcd holds beyond its deadline has timed out, also if the worker was busy then', async () => {
+  const channel = openChannel({ host: 'a', url: clientUrl(layoutOn(etcd.inventory, 'a')) })
+  try {
+    await channel.call('Authenticate', { name: 'root', password: 'secret' }, { timeoutMs: 5000 })
+    const held = channel.call('Status', {}, { timeoutMs: 300, token: 'fromAnotherCluster.999999' })
+    setTimeout(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600), 100)
+    await expect(held).rejects.toMatchObject({ code: 'noAnswerInTime' })
+  } finally {
+    channel.close()
+  }
+})
+
 test('a wrong password fails at once', async () => {
   process.env['QUORATE_TEST_WRONG'] = 'guess'
   const failed = withPool({ ...auth, password: 'env:QUORATE_TEST_WRONG' }, (at) =>
