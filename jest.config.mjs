@@ -1,7 +1,7 @@
 import process from 'node:process'
 
 // swc turns the sources (and the ESM-only packages named below) into CommonJS inside Jest.
-const esmOnly = ['@marcbachmann/cel-js', 'age-encryption', '@noble', '@scure']
+const esmOnly = ['@marcbachmann/cel-js', 'age-encryption', '@noble', '@scure', 'get-east-asian-width']
 
 export default {
   testEnvironment: 'node',

@@ -195,4 +195,15 @@ test('one that somebody changed does not, and the event is named', async () => {
   expect(code).toBe(1)
   const report = await audit('report', 'key-1')
   expect(report).toMatchObject({ code: 1, out: expect.stringMatching(/\nWRONG: .*1/) })
+  for (const words of [
+    ['show', 'key-1'],
+    ['show', 'key-1', '--json'],
+    ['export'],
+    ['list'],
+    ['report', 'key-1', '--format', 'bundle', '-o', join(home, 'changed')],
+  ])
+    expect([words, await audit(...words)]).toMatchObject([
+      words,
+      { code: 1, out: expect.stringContaining('WRONG: ') },
+    ])
 })

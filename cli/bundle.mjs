@@ -20,6 +20,7 @@ const bundled = [
   '@temporalio/common',
   '@temporalio/envconfig',
   '@temporalio/proto',
+  'get-east-asian-width',
   'yaml',
   'zod',
 ]

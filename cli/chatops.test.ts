@@ -101,5 +101,5 @@ test('the key and the people are the same before something is up and while it is
 
 test('help lists the commands that begin with a word', async () => {
   const { code, out } = await quorate(['help', 'chatops'])
-  expect({ code, names: out.match(/^ {2}chatops \w+/gm)?.length }).toEqual({ code: 0, names: 6 })
+  expect({ code, names: out.match(/^ {2}chatops \w+/gm)?.length }).toEqual({ code: 0, names: 7 })
 })

@@ -64,16 +64,24 @@ function findCommand(argv: readonly string[], commands: readonly Command[]) {
     if (command !== undefined) return { command, rest: argv.slice(words) }
   }
   const family = commands.filter(({ name }) => name.startsWith(`${first} `)).map(({ name }) => name)
-  if (family.length > 0)
-    throw new UsageError(
-      `"${first}" is incomplete. Write ${family.map((name) => `\`quorate ${name}\``).join(' or ')}.`,
-    )
+  if (family.length > 0) throw new UsageError(whyNotInFamily(argv, family))
   const near = nearest(
     first,
-    commands.map(({ name }) => name),
+    commands.map(({ name }) => name.split(' ')[0] ?? ''),
   )
   const hint = near === undefined ? '`quorate help` lists all commands.' : `Did you mean \`quorate ${near}\`?`
   throw new UsageError(`There is no command "${first}". ${hint}`)
+}
+
+function whyNotInFamily(argv: readonly string[], family: readonly string[]): string {
+  const words = argv.slice(0, family[0]?.split(' ').length).filter((word) => !word.startsWith('-'))
+  const given = words.join(' ')
+  const written = (names: readonly string[]): string =>
+    names.map((name) => `\`quorate ${name}\``).join(' or ')
+  if (family.some((name) => name.startsWith(`${given} `)))
+    return `"${given}" is incomplete. Write ${written(family)}.`
+  const near = nearest(given, family)
+  return `There is no command "${given}". ${near === undefined ? `Write ${written(family)}.` : `Did you mean ${written([near])}?`}`
 }
 
 interface GivenFlag {

@@ -62,6 +62,7 @@ export async function watchToEnd(
         decide: (name, argument) =>
           decide(connection, id, name, { ...argument, by: whoAsks(environment), door: 'cli' }, signed),
         leave: interrupt.abort,
+        person: { name: whoAsks(environment), signs: signed.sign !== undefined },
       },
     })
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))

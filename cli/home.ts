@@ -35,10 +35,26 @@ export interface Up {
   readonly runbooks?: string
   /** The QUORATE_ACTIONS of its worker. */
   readonly actions?: string
+  /** The pages of its record. */
+  readonly recordUrl?: string
+  readonly chat?: UpChat
   /** All clusters except that of `next`. */
   readonly others?: readonly string[]
   /** A move of a member that the person can try. */
   readonly next: { readonly cluster: string; readonly member: string; readonly to: string }
+}
+
+/** The Matrix server of `quorate up --chat`. */
+export interface UpChat {
+  readonly server: string
+  /** The IDs of the room and of the bot's account. */
+  readonly room: string
+  readonly bot: string
+  /** Contains the policy, the store and the log of the bot. */
+  readonly state: string
+  readonly people: Readonly<
+    Record<string, { readonly userId: string; readonly token: string; readonly password?: string }>
+  >
 }
 
 /** Returns the running `quorate up`. Undefined if none runs, even if a killed one left its file. */

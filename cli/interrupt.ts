@@ -3,7 +3,7 @@ export interface Interrupt {
   /** Aborts the signal. Needed for a terminal in raw mode, which sends Ctrl-C as a key. */
   readonly abort: () => void
   /** Restores the default effect of Ctrl-C. */
-  release(): void
+  readonly release: () => void
 }
 
 /** Aborts the signal on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before it ends. */

@@ -1,10 +1,13 @@
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
-import type { RunRow } from '../audit/record/store.ts'
+import type { RunRow, Verification } from '../audit/record/store.ts'
+import type { VerifyOptions } from '../audit/verify/verify.ts'
 import { type FlagSpec, type Invocation, UsageError } from './command.ts'
+import { exitCodes } from './exit-codes.ts'
 import { stateDirectory } from './home.ts'
 import { setting } from './setting.ts'
+import { plainLine, type Terminal } from './view/terminal.ts'
 
 /** The flag of every command that reads the record. */
 export const recordFlag: Readonly<Record<string, FlagSpec>> = {
@@ -83,3 +86,18 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
 }
 
 const mostCompared = 200
+
+export async function verifyRecorded(
+  store: Archive,
+  run: string,
+  trust?: VerifyOptions,
+): Promise<Verification> {
+  const { verifyRun } = await import('../audit/verify/verify-one.ts')
+  return verifyRun(store, run, trust)
+}
+
+/** Prints what was changed in the record of a run, and returns the exit code for it. */
+export function sayIfChanged(terminal: Terminal, { ok, wrong }: Verification) {
+  for (const { message } of wrong) terminal.err(`WRONG: ${plainLine(message)}`)
+  return ok ? exitCodes.done : exitCodes.failed
+}

@@ -13,7 +13,7 @@ export function codeOf({ open, ending }: RunSnapshot): ExitCode {
 /** Returns a run as `--json` prints it. Times are ISO times in UTC. */
 export function runJson(run: RunSnapshot): object {
   const { id, runbook, phase, open, by, cluster, link, startedMs, endedMs, status, ending, progress } = run
-  const { sight, availability } = run
+  const { sight, availability, recovery, terminated } = run
   const time = (ms: number) => new Date(ms).toISOString()
   return {
     id,
@@ -35,6 +35,8 @@ export function runJson(run: RunSnapshot): object {
     progress: open ? progress : undefined,
     members: open ? sight?.members : undefined,
     availability,
+    recovery,
+    terminated,
     result: ending?.phase === 'done' ? ending.result : undefined,
     failure: ending === undefined || ending.phase === 'done' ? undefined : ending,
   }

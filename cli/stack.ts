@@ -1,5 +1,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { openStore } from '../audit/record/open.ts'
+import { serveSite } from '../audit/site/serve.ts'
+import { prepareKeptRuns } from './stack-runs.ts'
 import { createBinaryFinder, type EtcdMinor } from '../lab/programs/binaries.ts'
 import { allOrFirstError } from '../lab/lab-host.ts'
 import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
@@ -16,6 +19,8 @@ export interface StackOptions {
   readonly clusters?: number
   /** Default `plain`. */
   readonly kind?: LabKind
+  /** Keeps the runs of earlier starts in Temporal. */
+  readonly keepsRuns?: boolean
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
   readonly signal: AbortSignal
@@ -28,6 +33,8 @@ export interface Stack {
   readonly etcdVersion: string
   /** The file of the worker's record. */
   readonly record: string
+  /** The address of the record's pages. */
+  readonly recordUrl: string
   /** Contains the lab, the logs, Temporal's database and the record. */
   readonly directory: string
   /** Ends all processes and waits until they are gone. May be repeated. */
@@ -43,6 +50,7 @@ export async function startStack({
   etcd,
   clusters = 1,
   kind = 'plain',
+  keepsRuns = false,
   environment,
   say,
   signal,
@@ -60,19 +68,21 @@ export async function startStack({
     programs,
     singles: Array.from({ length: clusters - 1 }, (_, i) => `demo-${i + 2}`),
   })
-  const started: { temporal?: TemporalServer; worker?: WorkerProcess; watch?: TemporalWatch } = {}
+  const started: { temporal?: TemporalServer; worker?: WorkerProcess; watch?: TemporalWatch; site?: Site } =
+    {}
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
       // The worker ends first, so that it does not log errors about the others.
-      await Promise.all([started.worker?.stop(), started.watch?.stop()])
+      await Promise.all([started.worker?.stop(), started.watch?.stop(), started.site?.stop()])
       await Promise.all([lab.stop(), started.temporal?.stop()])
     })())
   try {
     const more = clusters === 1 ? '' : `, ${clusters - 1} more with one member each`
     say(`Starting three etcd ${version} members and a spare host${more}, Temporal and a worker …`)
-    const database = join(directory, 'temporal')
-    rmSync(database, { recursive: true, force: true })
+    // Another version of the server may not read the database.
+    const database = join(directory, `temporal-${temporalBinary.version}`)
+    if (!keepsRuns) rmSync(database, { recursive: true, force: true })
     rmSync(join(directory, 'worker.log'), { force: true })
     const temporal = startTemporal({
       binary: temporalBinary.path,
@@ -83,13 +93,16 @@ export async function startStack({
     // Waits for both even after an error or Ctrl-C, so that `stop` finds everything that was started.
     await allOrFirstError([temporal, startedOrAborted(lab.start(), lab, signal)])
     const server = await temporal
+    if (keepsRuns) await prepareKeptRuns(server.address)
+    const record = join(directory, 'audit', 'record.db')
+    started.site = await startSite(record, server)
     started.watch = watchTemporal(server, say)
     started.worker = await startWorkerProcess({
       directory,
       address: server.address,
       inventory: lab.inventory,
       mark: { lab: lab.id, host: 'worker' },
-      environment: { ...environment, QUORATE_TEMPORAL_UI: server.uiUrl },
+      environment: { ...environment, QUORATE_TEMPORAL_UI: server.uiUrl, QUORATE_AUDIT_URL: started.site.url },
       say,
       signal,
     })
@@ -98,13 +111,27 @@ export async function startStack({
       temporal: server,
       etcdVersion: version,
       directory,
-      record: join(directory, 'audit', 'record.db'),
+      record,
+      recordUrl: started.site.url,
       stop,
     }
   } catch (error) {
     await stop()
     throw error
   }
+}
+
+interface Site {
+  readonly url: string
+  stop(): Promise<void>
+}
+
+/** Serves the pages of the record. It creates the record if the worker has not done so yet. */
+async function startSite(record: string, { uiUrl: base, namespace }: TemporalServer): Promise<Site> {
+  await (await openStore(record)).close()
+  const store = await openStore(record, { readOnly: true })
+  const { url, close } = await serveSite({ store, port: 0, ui: { base, namespace } })
+  return { url, stop: () => close().then(() => store.close()) }
 }
 
 interface TemporalWatch {

@@ -69,6 +69,12 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   }
 }
 
+/** Returns the same connection with another sender's name in Temporal's history. */
+export const withIdentity = (connection: TemporalConnection, identity: string): TemporalConnection => ({
+  ...connection,
+  client: new Client({ connection: connection.client.connection, namespace: connection.namespace, identity }),
+})
+
 /** Throws `Unreachable` when no worker polls for runs. */
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
   const { client, namespace, address } = connection

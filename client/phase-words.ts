@@ -14,3 +14,12 @@ export const phaseWords: Readonly<Record<RunPhase, string>> = {
   cancelled: 'cancelled',
   failed: 'failed',
 }
+
+/** The state of a run in words; "" if it is not known. */
+export const stateWords = ({
+  phase,
+  terminated,
+}: {
+  readonly phase?: RunPhase
+  readonly terminated?: true
+}): string => (terminated ? 'terminated' : phase === undefined ? '' : phaseWords[phase])

@@ -2,6 +2,8 @@ import { defaultPayloadConverter, defineSearchAttributeKey, SearchAttributeType 
 import type { WorkflowExecutionDescription, WorkflowExecutionInfo } from '@temporalio/client'
 import { type Availability, availabilityIn } from '../dsl/inventory/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
+import type { Recovery } from '../dsl/inventory/recovery.ts'
+import { withoutHelpers } from '../dsl/pages/run-page.ts'
 import { recordOf } from '../dsl/text/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
@@ -22,6 +24,8 @@ export interface RunSummary {
   readonly by?: string
   /** The last phase that the worker reported, or the outcome of a closed run. */
   readonly phase?: RunPhase
+  /** Somebody terminated it in Temporal. Its phase is `failed`. */
+  readonly terminated?: true
   readonly cluster?: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly link?: string
@@ -39,6 +43,8 @@ export interface RunSnapshot extends RunSummary {
   readonly sight?: ClusterStatus
   /** The cluster's availability so far, if the run measures it. */
   readonly availability?: Availability
+  /** The figures of a recovery that has ended. */
+  readonly recovery?: Recovery
   /** Set once the run is closed. */
   readonly ending?: RunEnding
 }
@@ -65,7 +71,7 @@ export async function listRuns(
 ): Promise<readonly RunSummary[]> {
   const { open, limit = 50 } = options
   const state = open === undefined ? '' : ` AND ExecutionStatus ${open ? '=' : '!='} "Running"`
-  const query = `TaskQueue = "${taskQueue}" AND WorkflowType != "quorateLock" AND WorkflowType != "quoratePlan" AND WorkflowType != "quorateActivity"${state}`
+  const query = `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND WorkflowType != "quoratePlan"${state}`
   return connection.ask(async () => {
     const runs = new Map<string, RunSummary>()
     for await (const info of connection.client.workflow.list({ query, pageSize: limit })) {
@@ -80,7 +86,7 @@ export async function listRuns(
 
 /** Finds a run like `pickRun`. Also finds an exact ID that Temporal does not list yet. */
 export async function findRun(connection: TemporalConnection, text?: string): Promise<string> {
-  if (text !== undefined && (await exists(connection, text))) return text
+  if (text !== undefined && (await summarizeRun(connection, text)) !== undefined) return text
   return pickRun(text, await listRuns(connection, { limit: 200 }))
 }
 
@@ -102,16 +108,34 @@ export async function describeRun(
     known ?? queryRun<RunStatus>(connection, id, 'status', summary.open ? openTimeoutMs : endedTimeoutMs),
     summary.open ? undefined : connection.ask(() => readEnding(handle)),
   ])
+  const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
   return {
     ...summary,
     version,
+    ...(recovery !== undefined && { recovery }),
     ...(connection.ui !== undefined && { link: connection.ui.run(id) }),
-    ...(status !== undefined && { status, phase: status.view.phase, by: status.by }),
+    ...(status !== undefined && {
+      status: asItEnded(status, summary),
+      phase: status.view.phase,
+      by: status.by,
+    }),
     ...(status?.run.cluster !== undefined && { cluster: status.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
     ...clusterOf(description, status),
     progress: progressOf(description),
   }
+}
+
+/** A run that was terminated still believes that its step runs, or that it waits. */
+function asItEnded(status: RunStatus, { terminated, endedMs = 0 }: RunSummary): RunStatus {
+  if (!terminated) return status
+  const { waiting: _waiting, ...view } = status.view
+  const steps = view.steps.map((step) =>
+    ['running', 'asking', 'waiting'].includes(step.status)
+      ? { ...step, status: 'failed' as const, endedMs, note: 'terminated' }
+      : step,
+  )
+  return { ...status, view: { ...view, phase: 'failed', steps } }
 }
 
 /** Combines the worker's status with the heartbeats of the probe, of gates and of the member watch. The newest state counts. */
@@ -134,12 +158,15 @@ const openTimeoutMs = 3_000
 /** A worker may have to replay the whole history of a closed run first. */
 const endedTimeoutMs = 10_000
 
-async function exists(connection: TemporalConnection, id: string): Promise<boolean> {
+/** Asks only the server. Returns undefined for an unknown ID. */
+export async function summarizeRun(
+  connection: TemporalConnection,
+  id: string,
+): Promise<RunSummary | undefined> {
   try {
-    await connection.ask(() => connection.client.workflow.getHandle(id).describe())
-    return true
+    return summaryOf(await connection.ask(() => connection.client.workflow.getHandle(id).describe()))
   } catch (error) {
-    if (isNotFound(error)) return false
+    if (isNotFound(error)) return undefined
     throw error
   }
 }
@@ -168,6 +195,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     ...(typeof by === 'string' ? { by } : {}),
     ...(cluster !== undefined && { cluster }),
     ...(phase !== undefined && { phase }),
+    ...(status.name === 'TERMINATED' && { terminated: true }),
   }
 }
 

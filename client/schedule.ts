@@ -3,6 +3,8 @@ import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
 import { Rejected } from './errors.ts'
+import { stateWords } from './phase-words.ts'
+import { summarizeRun } from './run.ts'
 
 /** The times at which runs start. At least one field is set. */
 export interface ScheduleTimes {
@@ -27,6 +29,8 @@ export interface ScheduleView extends ScheduleTimes {
   readonly nextMs?: number
   /** The ID of the last run that it started. */
   readonly lastRun?: string
+  /** The state of that run. Missing if Temporal has forgotten it. */
+  readonly lastOutcome?: string
 }
 
 /** After an outage, Temporal catches up only on runs that were due within this time. */
@@ -92,11 +96,19 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
         ...(typeof everyMs === 'number' && { everyMs }),
         ...(Array.isArray(cron) && { cron: cron.map(String) }),
         ...(next !== undefined && { nextMs: next }),
-        ...(last !== undefined && { lastRun: last }),
+        ...(last !== undefined && { lastRun: last, ...(await outcomeOf(connection, last)) }),
       })
     }
     return found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   })
+}
+
+async function outcomeOf(
+  connection: TemporalConnection,
+  id: string,
+): Promise<Pick<ScheduleView, 'lastOutcome'>> {
+  const run = await summarizeRun(connection, id)
+  return run === undefined ? {} : { lastOutcome: stateWords(run) || 'running' }
 }
 
 /** Deletes a schedule. Its open runs continue. Throws `Rejected` when there is no such schedule. */

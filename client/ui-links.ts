@@ -1,4 +1,4 @@
-import { runPage, runsPage, type UiNamespace } from '../dsl/pages/run-page.ts'
+import { runPage, startPage, type UiPaths } from '../dsl/pages/run-page.ts'
 
 /** Links to pages of the Temporal UI (2.54). */
 export interface UiLinks {
@@ -8,12 +8,7 @@ export interface UiLinks {
   start(runbook: string, id: string): string
 }
 
-interface UiTarget extends UiNamespace {
-  readonly taskQueue: string
-}
-
-export function uiLinks({ taskQueue, ...ui }: UiTarget): UiLinks {
-  const start = (workflowType: string, workflowId: string): string =>
-    `${runsPage(ui)}/start-workflow?${new URLSearchParams({ workflowId, taskQueue, workflowType }).toString()}`
-  return { run: (id) => runPage(ui, id), start }
-}
+export const uiLinks = (ui: UiPaths): UiLinks => ({
+  run: (id) => runPage(ui, id),
+  start: (runbook, id) => startPage(ui, runbook, id),
+})

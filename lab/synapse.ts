@@ -18,7 +18,9 @@ export interface SynapseServer {
   readonly address: string
   /** Creates an account. The server chooses the names of guests. */
   register(name: string, options?: { readonly guest?: boolean }): Promise<MatrixAccount>
-  /** Limits the rate at which an account may send messages. */
+  /** Creates a private room with the alias `#NAME:localhost`, and returns its ID. */
+  createRoom(name: string, owner: MatrixAccount, members: readonly MatrixAccount[]): Promise<string>
+  /** Sets the rate at which an account may send messages, as an administrator can. 0 means no limit. */
   limit(userId: string, messagesPerSecond: number, burst: number): Promise<void>
   /** Ends the server with SIGKILL, as a crash would. The port stays reserved for `restart`. */
   kill(): Promise<void>
@@ -32,6 +34,8 @@ export interface MatrixAccount {
   /** `@ada:localhost` */
   readonly userId: string
   readonly token: string
+  /** Guests have none. */
+  readonly password?: string
 }
 
 /** Starts Synapse. Resolves when it answers. If it does not, ends it and throws with the end of its log. */
@@ -59,6 +63,22 @@ export async function startSynapse({ program, directory }: SynapseOptions): Prom
     address,
     register: (name, { guest = false } = {}) =>
       guest ? registerGuest(address) : registerBySecret(address, secret, name, false),
+    async createRoom(name, { token }, members) {
+      const body = {
+        preset: 'private_chat',
+        name,
+        room_alias_name: name,
+        invite: members.map(({ userId }) => userId),
+      }
+      const created = await ask(`${address}/_matrix/client/v3/createRoom`, { body, token })
+      const { room_id: room } = z.object({ room_id: z.string() }).parse(created)
+      for (const member of members)
+        await ask(`${address}/_matrix/client/v3/join/${encodeURIComponent(room)}`, {
+          body: {},
+          token: member.token,
+        })
+      return room
+    },
     async limit(userId, messagesPerSecond, burst) {
       admin ??= registerBySecret(address, secret, `admin-${randomBytes(4).toString('hex')}`, true)
       const path = `/_synapse/admin/v1/users/${encodeURIComponent(userId)}/override_ratelimit`
@@ -83,7 +103,7 @@ const isHealthy = (address: string): Promise<boolean> =>
 const configurationFile = (directory: string): string => join(directory, 'homeserver.yaml')
 
 /**
- * Writes the configuration as JSON, which is also YAML. It has no federation, no statistics and very high rate limits.
+ * Writes the configuration as JSON, which is also YAML. It has no federation and no statistics. The rate limits are Synapse's own.
  * Returns the secret for the registration of accounts. Source: Synapse's configuration manual.
  */
 function writeConfiguration(directory: string, port: number): string {
@@ -91,7 +111,6 @@ function writeConfiguration(directory: string, port: number): string {
   const secretFile = join(directory, 'registration-secret')
   if (!existsSync(secretFile)) writeFileSync(secretFile, randomBytes(24).toString('hex'), { mode: 0o600 })
   const secret = readFileSync(secretFile, 'utf8')
-  const ample = { per_second: 10_000, burst_count: 10_000 }
   const configuration = {
     server_name: 'localhost',
     listeners: [
@@ -111,13 +130,6 @@ function writeConfiguration(directory: string, port: number): string {
     trusted_key_servers: [],
     suppress_key_server_warning: true,
     presence: { enabled: false },
-    rc_message: ample,
-    rc_registration: ample,
-    rc_login: { address: ample, account: ample, failed_attempts: ample },
-    rc_joins: { local: ample, remote: ample },
-    rc_joins_per_room: ample,
-    rc_invites: { per_room: ample, per_user: ample, per_issuer: ample },
-    rc_room_creation: ample,
   }
   const log = {
     version: 1,
@@ -143,7 +155,7 @@ async function registerBySecret(
   const mac = createHmac('sha1', secret)
     .update([nonce, username, password, admin ? 'admin' : 'notadmin'].join('\0'))
     .digest('hex')
-  return accountIn(await ask(url, { body: { nonce, username, password, admin, mac } }))
+  return { ...accountIn(await ask(url, { body: { nonce, username, password, admin, mac } })), password }
 }
 
 const registerGuest = async (address: string): Promise<MatrixAccount> =>

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-add-member
 title: Add one member on an empty host
+situation: More members, or fewer
 description: |
   The new member starts without data, as a learner. A learner has no vote, so it does not affect the quorum.
   The run promotes it once it is healthy and in sync. Until then, the run can be rolled back. The new member

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-after-change
 title: Update everything that depends on the list of members
+situation: A run was interrupted
 description: |
   Every runbook that adds, removes or moves members ends with this one. Run it yourself after a manual change
   to the firewall, hosts files, HAProxy, kube-apiserver or Prometheus. Each step reads the current members

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-backup-drill
 title: Test a backup by restoring it on a scratch host
+situation: Backups, and proof that they restore
 description: |
   The run takes the newest sound backup, decrypts it on its way to a scratch host, and restores it there into
   a temporary directory. It starts a throw-away etcd with the restored data on loopback. It compares the

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-backup
 title: Take a verified backup, and let old ones go
+situation: Backups, and proof that they restore
 description: |
   The run takes a snapshot from a healthy member, preferably a follower, whose data agrees with most members.
   It verifies the snapshot and stores it in the place that the inventory names under `backup`: on another

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-bootstrap
 title: Make a new cluster on bare hosts
+situation: A new cluster
 description: |
   The inventory describes the new cluster: its members, their hosts, and how etcd runs there. The run first
   checks all hosts, spares included, and ends if one already runs etcd or has data. Then it installs on each

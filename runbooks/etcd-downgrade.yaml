@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-downgrade
 title: Downgrade every member by one minor version, one at a time, the leader last
+situation: Another version
 description: |
   The run first tells etcd to convert its data for the lower version, while every member still runs the higher
   one. It replaces the first program only when the data of every member is ready. The whole run can be rolled

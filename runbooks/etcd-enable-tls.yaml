@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-enable-tls
 title: Switch a cluster from plain connections to TLS, one member at a time
+situation: Other settings, or a restart
 description: |
   The run restarts the members in up to three rounds and keeps the quorum all the time. In the first round,
   every member gets its certificates. It then accepts both plain and TLS connections from clients on the same

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-expand
 title: Grow a cluster, one member at a time
+situation: More members, or fewer
 description: |
   The run grows a cluster from one member to three, five or seven. Each new member joins as a learner. The run
   adds the next one once the new member votes and all members are healthy. An even number of voters tolerates

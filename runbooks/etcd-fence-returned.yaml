@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-fence-returned
 title: Fence hosts that come back after their cluster went on without them
+situation: A host that was given up is back
 description: |
   A host may be unreachable when its member is removed or its cluster is restored. If it comes back later, it
   can serve its old data to clients. The inventory lists such hosts under `leftOut`. When one of them answers

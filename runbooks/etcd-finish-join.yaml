@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-finish-join
 title: Finish or undo an interrupted addition of members
+situation: A run was interrupted
 description: |
   An interrupted run or `kubeadm join` can leave a member that never started or is still a learner. Such a
   member keeps etcd from adding others, and most runbooks refuse to start. The run removes a member that never

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-finish-move
 title: Finish or take back an interrupted move
+situation: A run was interrupted
 description: |
   A move that was terminated or aborted can leave a member between two hosts. The run compares the logs of its
   data on both. If the member has not run on the new host, it goes back to the old one, and etcd-migrate-node

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-inspect
 title: Look at a cluster and its hosts, and recommend what to do
+situation: You want to know how a cluster is
 description: |
   The run asks every member separately and checks every host over SSH. It reports the leader, members that
   lag, differences in the data, the size of the databases, disks, clocks, certificates, versions, and the

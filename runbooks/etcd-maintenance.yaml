@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-maintenance
 title: Free unused space in the databases, one member at a time, the leader last
+situation: The database is full or fragmented
 description: |
   The run takes a backup, compacts old revisions, and defragments each database where the gain is worth the
   pause. It defragments one member at a time, while all others are healthy. The leader comes last and first

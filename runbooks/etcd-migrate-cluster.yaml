@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-migrate-cluster
 title: Move all members to new hosts, one after another
+situation: A host has to go
 description: |
   The run moves all members, or only those you name, with etcd-migrate-node. Each member keeps its data and
   its identity. The followers move first and the leader last. The run checks all new hosts before it moves the

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-migrate-node
 title: Move a member to another host by copying its data directory
+situation: A host has to go
 description: |
   The member keeps its ID, its name and its data, and gets a new address. The run copies the data directory
   once while the member runs, and updates the copy after the stop, so that the stop is short. It sets the old

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-put-back-data
 title: Put back the data that an interrupted restore has set aside
+situation: A run was interrupted
 description: |
   A restore sets the old data aside before it puts the restored data in place. If it is terminated in between,
   a second recovery finds no survivor. The run gives those directories their former names. It takes only what was

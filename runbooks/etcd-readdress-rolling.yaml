@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-readdress-rolling
 title: Give the hosts of a cluster new addresses, one after another
+situation: The hosts get new addresses
 description: |
   This is the part of etcd-readdress for hosts that have their former and their new addresses. Members get
   certificates for both. Then each one restarts to listen on both addresses, and the others learn its new one.

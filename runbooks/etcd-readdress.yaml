@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-readdress
 title: Give the hosts of a cluster new addresses
+situation: The hosts get new addresses
 description: |
   The hosts, members and data stay, and only the addresses change: in the membership, etcd's settings, the
   certificates, the inventory, and everything that depends on the membership. First give each host its new

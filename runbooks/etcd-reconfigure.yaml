@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-reconfigure
 title: Change settings or certificates of every member, one at a time, the leader last
+situation: Other settings, or a restart
 description: |
   The run can change quota, compaction, timeouts, logging, feature gates, and the certificates for clients and
   peers. Before it stops the first member, a throw-away etcd on every host tries the new settings. The run

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-recover
 title: Recover a cluster that has lost its quorum
+situation: The quorum is lost
 description: |
   Start with this runbook when the quorum is lost. The run examines the remaining members, data directories,
   logs and backups. It shows what each way to recover would lose, recommends one, and asks for approval. If

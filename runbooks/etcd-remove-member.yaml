@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-remove-member
 title: Remove one member for good
+situation: More members, or fewer
 description: |
   Use this for a member that has failed or is no longer needed. A healthy member hands over its leadership, is
   removed, and then stopped. A failed member is fenced first. The run sets the data aside and never deletes

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-renew-certificates
 title: Replace the certificates of every member without a restart
+situation: Certificates expire soon, or have expired
 description: |
   Use this for certificates that expire soon or have expired. Members with expired certificates cannot connect
   to each other, so the cluster can lose its quorum although its data is intact. etcd reads its certificate

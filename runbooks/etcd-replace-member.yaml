@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-replace-member
 title: Replace a member with a new one
+situation: A member is dead, or should be another
 description: |
   Use this for a member that has failed, that holds different data, or whose host must go. The new member
   starts without data, as a learner without a vote, and is promoted once it is in sync. A failed member is

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-replace-members
 title: Replace several members, one after another
+situation: A member is dead, or should be another
 description: |
   The run first plans the order and shows how many failures the cluster tolerates after each step. Failed
   members come first and the leader last. The run fences and removes all failed members before it adds the

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-restore-snapshot
 title: Restore a cluster without quorum from a snapshot
+situation: The quorum is lost
 description: |
   Use this for a cluster that has lost its quorum for good. The run stops every old member that it can reach,
   keeps it from starting, and sets its data aside without deleting it. Then it restores all members from the

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-restore-survivor
 title: Make a new cluster from the data of a surviving member
+situation: The quorum is lost
 description: |
   Use this for a cluster that has lost its quorum for good while a member still has its data. That data is
   usually newer than any backup. The run stops every member that it can reach and keeps it from starting. It

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-rolling-restart
 title: Restart every member, one at a time, the leader last
+situation: Other settings, or a restart
 description: |
   Use this after a manual change of the configuration, after an update of the kernel or a library, or against
   a memory leak. A throw-away etcd on each host first tries the present configuration, so that a mistake shows

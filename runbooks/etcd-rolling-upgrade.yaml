@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-rolling-upgrade
 title: Change the etcd version of every member, one at a time, the leader last
+situation: Another version
 description: |
   The run moves the cluster to the next minor version, or to a higher or lower patch of the same one. It first
   takes a backup, copies the new programs to every host, compares their digests, and checks that the new

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-shrink
 title: Make a cluster smaller, one member at a time
+situation: More members, or fewer
 description: |
   Give either the new size or the names of the members to remove. Failed members and learners go first, and
   the leader last. Each member hands over its leadership, is removed, stopped and fenced, and its data is set

@@ -2,6 +2,7 @@
 runbook: 1
 name: etcd-start-members
 title: Start members that are stopped
+situation: A member is stopped
 description: |
   Use this when the cluster has a quorum and a member is stopped, such as after an interrupted run or a repair
   of its host. The run starts each member on its own host with its own data, and waits until it is healthy. It

@@ -2,6 +2,7 @@
 runbook: 1
 name: kubernetes-restore
 title: Restore the control plane of Kubernetes
+situation: The control plane of Kubernetes is lost
 description: |
   Use this when the etcd of a Kubernetes cluster has lost its quorum for good, and kubelets run the control
   plane from manifests, as kubeadm sets it up. The run stops controllers, schedulers and API servers on all

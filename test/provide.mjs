@@ -21,8 +21,8 @@ export async function provide(minors, say) {
     await provideHosts(say)
     await providePostgres(say)
     if (spawnSync('haproxy', ['-v']).status !== 0) await aptInstall('haproxy', say)
-    if (['fish', 'csh', 'tcsh'].every((shell) => spawnSync(shell, ['-c', 'true']).status !== 0))
-      await aptInstall('tcsh', say)
+    for (const shell of ['tcsh', 'zsh', 'fish'])
+      if (spawnSync(shell, ['-c', 'true']).status !== 0) await aptInstall(shell, say)
     return findBrowser(say)
   }
   const [browser] = await Promise.all([installed(), fetched()])

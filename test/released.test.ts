@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { openBundle } from '../audit/verify/bundle-read.ts'
+import { reportBuilder } from '../audit/report/build.ts'
+import { markdownReport } from '../audit/report/markdown.ts'
 import { removeRuns } from '../audit/verify/retention.ts'
 import { seal } from '../audit/verify/seal.ts'
 import { openSealKey } from '../audit/verify/seal-key.ts'
@@ -63,6 +65,33 @@ test('a bundle can be verified', async () => {
   const key = openSealKey(file('seal.pem'))
   const verified = await verify(await openBundle(file('sealed.quorate')), { trusted: [key.publicKey] })
   expect(verified).toMatchObject({ ok: true, events: 7, wrong: [] })
+})
+
+// Each run followed a backup, nine more writes and the loss of the data, at `lostMs` by the clock of the test.
+test.each([
+  ['635f835/recovery-from-snapshot', 1_798_289_782_703, 'snapshot'],
+  ['635f835/recovery-from-survivor', 1_798_289_807_630, 'survivor'],
+  ['recovery-from-survivor', 1_798_290_940_869, 'survivor'],
+])('the record of %s gets a true report', async (name, lostMs, kind) => {
+  const bundle = await openBundle(file(`${name}.quorate-audit`))
+  const builder = reportBuilder()
+  for await (const { text } of bundle.eventRows(bundle.run ?? '')) builder.add(JSON.parse(String(text)))
+  const report = builder.report(await verify(bundle))
+  const { recovery, cluster, margin = [], answer, verification } = report ?? {}
+  expect(verification?.ok).toBe(true)
+  expect(recovery?.stopped.earliestMs).toBeLessThan(lostMs)
+  expect(recovery?.stopped.latestMs).toBeGreaterThan(lostMs)
+  expect(recovery?.source?.kind).toBe(kind)
+  expect([margin[0]?.margin, margin.at(-1)?.margin]).toEqual([-2, 1])
+  expect(cluster?.before.members.map(({ healthy }) => healthy)).toEqual([false, false, false])
+  expect(answer?.lost[0]).toMatch(/^an unknown number of writes/)
+  const [ticket] = markdownReport(report as never, 0).split('\n---\n')
+  expect(ticket).toMatch(
+    /the disks are gone.*data gone.*Without writes\*\*: at least .*new cluster ID.*grace.*approve/s,
+  )
+  // Only the runs from a survivor had a probe. Their approval alone took five seconds.
+  expect(answer?.availability?.writes.longestGapMs ?? Infinity).toBeGreaterThan(5000)
+  expect(ticket).not.toMatch(/unavailable never|none failed/)
 })
 
 test('a chat store contains its people, events and messages', () => {

@@ -12,7 +12,8 @@ import { previewAction } from '../activities/execute/preview.ts'
 import { leaving, withoutSecrets } from '../activities/redact/leaving.ts'
 import { secrets } from '../activities/redact/secrets.ts'
 import type { Json } from '../dsl/program/program.ts'
-import type { UiNamespace } from '../dsl/pages/run-page.ts'
+import type { Recovery } from '../dsl/inventory/recovery.ts'
+import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { LockHolder } from '../workflows/contract/lock.ts'
 import type {
   EvidenceRequest,
@@ -21,7 +22,6 @@ import type {
   HolderRequest,
   LoadedRun,
   LoadRequest,
-  NotifyRequest,
 } from '../workflows/contract/run-api.ts'
 import type {
   ActionRequest,
@@ -31,7 +31,6 @@ import type {
 } from '../workflows/contract/ports.ts'
 import type { PreflightRequest } from '../workflows/contract/preflight.ts'
 import { beginFleet, type BeginOptions, beginRun } from './begin-run.ts'
-import type { Channels } from './channels.ts'
 import type {
   ClusterRequest,
   ClusterSnapshot,
@@ -49,10 +48,10 @@ import { recordEvidence } from './put-on-record.ts'
 
 export interface ActivityOptions extends BeginOptions {
   readonly catalogue: ReadonlyMap<string, Action>
-  /** Reads the channels for notices. */
-  readonly channels: () => Promise<Channels>
-  /** The Temporal UI, if its address is known. */
-  readonly ui?: UiNamespace
+  /** Reads the figures of a recovery from the record. */
+  readonly recovery: (key: string) => Promise<Recovery | undefined>
+  /** Receives a line for each notice without a step that was not delivered. */
+  readonly say: (line: string) => void
 }
 
 type ActionActivity = (request: ActionRequest) => Promise<Json>
@@ -60,6 +59,7 @@ type ActionActivity = (request: ActionRequest) => Promise<Json>
 export interface OwnActivities {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
   readonly 'quorate.notify': (request: NotifyRequest) => Promise<NoticeResult>
+  readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
   readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void>
@@ -83,7 +83,8 @@ export function createActivities(
     // The hash covers the loaded program, so nothing may be redacted. Programs with secrets are refused instead.
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
-    'quorate.notify': (request) => leaving(() => notifyChannels(request, options.channels, options.ui)),
+    'quorate.notify': (request) => leaving(() => notify(request, options)),
+    'quorate.recovery': (key) => leaving(async () => (await options.recovery(key)) ?? null),
     'quorate.holder': (request) => leaving(() => holderOf(options.client, request, heartbeats())),
     'quorate.evidence': (request) => leaving(() => recordEvidence(request, options.environment)),
     'quorate.probe': (request) => leaving(() => beside(request, options.environment)),
@@ -99,6 +100,17 @@ export function createActivities(
       ),
     'quorate.durations': ({ runbook }) => leaving(() => pastDurations(options.client, runbook)),
   }
+}
+
+async function notify(
+  request: NotifyRequest,
+  { channels, ui, recordUrl, say }: ActivityOptions,
+): Promise<NoticeResult> {
+  const result = await notifyChannels(request, channels, { ui: ui.base === '' ? undefined : ui, recordUrl })
+  if (request.event !== undefined)
+    for (const { channel, reason } of result.failed)
+      say(`${channel} was not told of ${JSON.stringify(request.run.id)} (${request.event}): ${reason}`)
+  return result
 }
 
 function activityFor(action: Action, { environment, client }: ActivityOptions): ActionActivity {

@@ -5,10 +5,16 @@ import { InputError } from '../activities/common/failure.ts'
 import { secrets } from '../activities/redact/secrets.ts'
 import { render } from '../dsl/expression/expression.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
-import { unanswerable } from '../dsl/policy/policy-fits.ts'
+import { catalogueId, reportPage, type UiPaths } from '../dsl/pages/run-page.ts'
+import { isUnnamed } from '../dsl/policy/person.ts'
+import { needsName, unanswerable } from '../dsl/policy/policy-fits.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
 import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../workflows/contract/run-api.ts'
+import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
+import type { Announcing } from '../workflows/contract/notices.ts'
+import type { Channels } from './channels.ts'
+import { pinOfPlan } from './plan-pin.ts'
 import { fleetOf } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning } from './put-on-record.ts'
@@ -24,19 +30,38 @@ export interface BeginOptions {
   readonly heartbeatTimeoutMs: number
   /** Tells whether the server has the search attributes of runs. */
   readonly attributes: () => Promise<boolean>
+  /** Reads the channels for notices. */
+  readonly channels: () => Promise<Channels>
+  readonly remindAfterMs: number
+  readonly ui: UiPaths
+  /** The address of `quorate audit serve`, if it is known. */
+  readonly recordUrl?: string | undefined
 }
 
 /** Loads the runbook of a run, checks the request, and records the beginning of the run. Throws `InputError`. */
 export async function beginRun(request: LoadRequest, options: BeginOptions): Promise<LoadedRun> {
   const { catalogue, environment, runbooks: directories } = options
-  const { runbook, inputs } = request
+  const { runbook, inputs, planId } = request
+  if (isFromCatalogue(request.run.id)) await renewLinks(options)
   const inventory = await environment.inventory()
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
-  const run = { ...(await withContext(loaded, request, options)), ...probe }
+  const run: LoadedRun = {
+    ...(await withContext(loaded, request, options)),
+    ...probe,
+    ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
+    ...(planId !== undefined && { plan: await pinOfPlan(options.client, planId, loaded) }),
+  }
   return recordBeginning(isChecked ? { ...run, preflight: true } : run, request, environment)
 }
+
+/** Gives the links of the catalogue new IDs. A run does not depend on that. */
+const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
+  client.workflow
+    .getHandle(catalogueId(ui.taskQueue))
+    .signal('show')
+    .catch(() => undefined)
 
 /** Loads the runbook of a fleet, checks the request, and records the beginning. Throws `InputError`. */
 export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
@@ -50,12 +75,16 @@ export async function beginFleet(request: FleetLoadRequest, options: BeginOption
 /** Adds the person who started the run, the policy, and the settings of this worker. */
 async function withContext(
   loaded: Loaded,
-  { by, run }: Pick<LoadRequest, 'by' | 'run'>,
-  { client, attributes, heartbeatTimeoutMs, policy: readPolicy }: BeginOptions,
+  { by, run, overrides }: Pick<LoadRequest, 'by' | 'run' | 'overrides'>,
+  options: BeginOptions,
 ): Promise<LoadedRun> {
+  const { client, attributes, heartbeatTimeoutMs, policy: readPolicy, ui, recordUrl } = options
   refuseSecrets(loaded)
   const [person, policy] = await Promise.all([by ?? starterOf(client, run), readPolicy()])
-  const unmet = unanswerable(loaded.program, policy, person)
+  const unmet = [
+    ...new Set(unanswerable(loaded.program, policy, person)),
+    ...(overrides && policy !== undefined && isUnnamed(person) ? [needsName('An override')] : []),
+  ]
   if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was touched.`)
   return {
     ...loaded,
@@ -64,7 +93,19 @@ async function withContext(
     attributes: await attributes(),
     heartbeatTimeoutMs,
     evidence: true,
+    announces: await announcing(options),
+    ui,
+    ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
   }
+}
+
+/** A broken channel file may be repaired before the run needs it. */
+async function announcing({ channels, remindAfterMs }: BeginOptions): Promise<Announcing> {
+  const events = await channels().then(
+    (all) => [...new Set(Object.values(all).flatMap((channel) => channel.events))],
+    () => ['waiting', 'reminder', 'answered', 'failed', 'done'] as const,
+  )
+  return { events, remindAfterMs }
 }
 
 /**

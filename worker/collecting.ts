@@ -7,6 +7,7 @@ import { type Collector, createCollector } from '../audit/collect/collector.ts'
 import { checkRetention } from '../audit/collect/retention.ts'
 import { createSealing, type Sealing } from '../audit/collect/sealing.ts'
 import { openSealKey, type SealKey } from '../audit/verify/seal-key.ts'
+import { announceTerminated } from './announce-terminated.ts'
 import type { Configuration } from './configuration.ts'
 import { keepCollecting } from './keep-collecting.ts'
 
@@ -20,7 +21,7 @@ export interface Collecting {
  * `breakGlass`, the key is opened later, so it does not stop the worker. `archive` may throw while the record is down.
  */
 export function startCollecting(
-  { temporal: { namespace }, taskQueue, auditKey, anchors, breakGlass }: Configuration,
+  { temporal: { namespace }, taskQueue, auditKey, anchors, breakGlass, notify }: Configuration,
   client: Client,
   archive: () => Promise<Archive>,
   say: (line: string) => void,
@@ -41,9 +42,16 @@ export function startCollecting(
     }
     return opened
   }
+  const pass: Collector['pass'] = async (signal) => {
+    const collected = await (await parts()).collector.pass(signal)
+    for (const run of notify === undefined ? [] : collected.runs)
+      for (const row of (await (await archive()).runs({ run, limit: 1 })).runs)
+        await announceTerminated(client, taskQueue, row)
+    return collected
+  }
   const stop = new AbortController()
   const ended = keepCollecting({
-    collector: { pass: async (signal) => (await parts()).collector.pass(signal) },
+    collector: { pass },
     publish: async () => (await parts()).sealing.publish(),
     retention: async () => checkRetention({ client, namespace, taskQueue, store: await archive() }),
     everyMs: EVERY_MS,
@@ -55,7 +63,7 @@ export function startCollecting(
       stop.abort()
       await ended
       // The last pass may fail, for example because Temporal is down. Another worker adds these runs later.
-      const last = parts().then(({ collector }) => collector.pass())
+      const last = pass()
       await Promise.race([last.catch(() => undefined), sleep(LAST_PASS_MS)])
     },
   }

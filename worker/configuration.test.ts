@@ -15,6 +15,7 @@ test('says nothing, and everything has its default', () => {
     auditKey: '/home/q/audit/seal.pem',
     anchors: '',
     heartbeatTimeoutMs: 10_000,
+    remindAfterMs: 900_000,
   })
 })
 
@@ -42,6 +43,7 @@ test('what is said counts, relative to where it is said', () => {
     auditKey: '/here/state/audit/seal.pem',
     anchors: '',
     heartbeatTimeoutMs: 3000,
+    remindAfterMs: 900_000,
     notify: 'channels.yaml',
     uiUrl: 'https://temporal.example.org',
   })
@@ -79,6 +81,7 @@ test('empty variables count as not set', () => {
     {
       taskQueue: 'quorate',
       heartbeatTimeoutMs: 10_000,
+      remindAfterMs: 900_000,
     },
   )
 })

@@ -35,6 +35,10 @@ export interface Configuration {
   readonly http?: string
   /** The address of the Temporal UI, for links in notices. */
   readonly uiUrl?: string
+  /** The address of `quorate audit serve`, for links to reports. */
+  readonly recordUrl?: string
+  /** The time until a waiting run reminds people for the first time. */
+  readonly remindAfterMs: number
 }
 
 export interface TemporalSettings {
@@ -87,10 +91,23 @@ export function readConfiguration(environment: Environment, directory = process.
     ...(data.QUORATE_NOTIFY !== undefined && { notify: data.QUORATE_NOTIFY }),
     ...(data.QUORATE_HTTP !== undefined && { http: data.QUORATE_HTTP }),
     ...(uiUrl !== undefined && { uiUrl }),
+    ...(data.QUORATE_AUDIT_URL !== undefined && { recordUrl: pageUrl(data.QUORATE_AUDIT_URL.trim()) }),
+    remindAfterMs: data.QUORATE_REMIND,
   }
 }
 
-const leastHeartbeatMs = 2000
+const duration = (name: string, preset: string) =>
+  z
+    .string()
+    .default(preset)
+    .transform((text, context) => {
+      const ms = parseDuration(text)
+      if (ms !== undefined && ms >= 2000) return ms
+      const message = `${name} is "${text}", but must be a duration of at least 2s.${ms === undefined ? ` ${durationHint(text)}` : ''}`
+      context.addIssue({ code: 'custom', message })
+      return z.NEVER
+    })
+
 const paths = z
   .string()
   .default('')
@@ -117,16 +134,9 @@ const settings = z.object({
   QUORATE_HTTP: z.string().optional(),
   QUORATE_TEMPORAL_UI: z.string().optional(),
   XDG_STATE_HOME: z.string().optional(),
-  QUORATE_HEARTBEAT_TIMEOUT: z
-    .string()
-    .default('10s')
-    .transform((text, context) => {
-      const ms = parseDuration(text)
-      if (ms !== undefined && ms >= leastHeartbeatMs) return ms
-      const message = `QUORATE_HEARTBEAT_TIMEOUT is "${text}", but must be a duration of at least 2s.${ms === undefined ? ` ${durationHint(text)}` : ''}`
-      context.addIssue({ code: 'custom', message })
-      return z.NEVER
-    }),
+  QUORATE_AUDIT_URL: z.string().optional(),
+  QUORATE_HEARTBEAT_TIMEOUT: duration('QUORATE_HEARTBEAT_TIMEOUT', '10s'),
+  QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
 })
 
 function defaultState({ QUORATE_HOME: own, XDG_STATE_HOME: xdg }: z.output<typeof settings>): string {

@@ -58,7 +58,7 @@ async function learnFile(name: string, file: string | undefined): Promise<void> 
 
 /** Registers the addresses of channels, because everybody who knows an address can post there. */
 export function learnChannels(channels: Channels): Channels {
-  for (const [name, address] of Object.entries(channels)) learnAddress(`channel ${name}`, address)
+  for (const [name, { url }] of Object.entries(channels)) learnAddress(`channel ${name}`, url)
   return channels
 }
 

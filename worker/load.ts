@@ -8,6 +8,7 @@ import { render } from '../dsl/expression/expression.ts'
 import { messageOf } from '../dsl/text/text.ts'
 import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
 import type { Json, Program } from '../dsl/program/program.ts'
+import { runOptionsKey } from '../dsl/program/run-options.ts'
 import { readRunbooks, runbookNamed, type RunbookSource } from './runbooks.ts'
 
 export interface LoadOptions {
@@ -32,12 +33,17 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
   const checked = checkInputs(program.inputs, inputs, inventory)
   if (!checked.ok) {
     throw new InputError(
-      `The inputs of "${runbook}" are invalid. Nothing was touched.\n${inputProblemsText(checked.problems)}`,
+      `The inputs of "${runbook}" are invalid. Nothing was touched.\n${inputProblemsText(checked.problems)}${optionHint(checked.problems)}`,
     )
   }
   refuseUnknownCluster(program, checked.value)
   return { program, inputs: checked.value, hash }
 }
+
+const optionHint = (problems: readonly { readonly input: string }[]): string =>
+  problems.some(({ input }) => input === 'by' || input === 'reason')
+    ? `\nYour name and your reason go here: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
+    : ''
 
 interface Compiled {
   readonly program: Program
@@ -53,7 +59,12 @@ let last:
     }
   | undefined
 
-function compiledOnce(name: string, sources: readonly RunbookSource[], catalogue: Catalogue): Compiled {
+/** Throws `InputError` for an unknown or invalid runbook. */
+export function compiledOnce(
+  name: string,
+  sources: readonly RunbookSource[],
+  catalogue: Catalogue,
+): Compiled {
   if (last?.catalogue !== catalogue || !isDeepStrictEqual(last.sources, sources))
     last = { sources, catalogue, compiled: new Map() }
   const known = last.compiled.get(name)

@@ -3,8 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { NotifyRequest } from '../workflows/contract/run-api.ts'
-import { readChannels } from './channels.ts'
+import type { NotifyRequest } from '../workflows/contract/notices.ts'
+import { mapValues } from '../dsl/text/json.ts'
+import { type Channels, readChannels } from './channels.ts'
 import { notifyChannels } from './notify.ts'
 
 let directory: string
@@ -18,6 +19,10 @@ const request: NotifyRequest = {
   step: 'e[m1]/tell',
   text: 'it is "done" → 3.6.16\n',
 }
+
+const urlsOf = (channels: Channels) => mapValues(channels, ({ url }) => url)
+const channelsAt = async (urls: Record<string, string>): Promise<Channels> =>
+  mapValues(urls, (url) => ({ url, format: 'quorate', events: ['step'] }) as const)
 
 describe('what QUORATE_NOTIFY means', () => {
   test.each([
@@ -36,7 +41,7 @@ describe('what QUORATE_NOTIFY means', () => {
     ['a file without a name', 'file:/var/n', { file: 'file:/var/n' }],
     ['a file as a URL', 'file:///var/n', { file: 'file:/var/n' }],
   ])('%s', async (_what, setting, channels) => {
-    expect(await readChannels(setting, '/here')).toEqual(channels)
+    expect(urlsOf(await readChannels(setting, '/here'))).toEqual(channels)
   })
 
   test.each([
@@ -45,7 +50,7 @@ describe('what QUORATE_NOTIFY means', () => {
   ])('a file: %s', async (name, text) => {
     writeFileSync(join(directory, name), text)
     const log = `file:${join(directory, 'n.ndjson')}`
-    expect(await readChannels(name, directory)).toEqual({ ops: 'https://a/x', log })
+    expect(urlsOf(await readChannels(name, directory))).toEqual({ ops: 'https://a/x', log })
   })
 
   test.each([
@@ -62,6 +67,8 @@ describe('what QUORATE_NOTIFY means', () => {
     ['channels: { ops: ftp://x }', /WRONG_VALUE[^]*A channel is an address/],
     ['channels: { ops: "https://[x" }', /WRONG_VALUE[^]*A channel is an address/],
     ['channels: { 1x: https://x }', /is not a valid name/],
+    ['channels: { ops: { url: "https://x", format: pagerduty } }', /needs the integration key/],
+    ['channels: { ops: { url: "https://x", events: [ended] } }', /waiting/],
     ['chanels: {}', /Did you mean "channels"/],
     ['', /EMPTY_FILE/],
   ])('a file that is wrong says where: %s', async (text, message) => {
@@ -107,7 +114,7 @@ describe('a notice', () => {
   })
 
   const tell = (channels: Record<string, string>, to?: readonly string[]) =>
-    notifyChannels(to ? { ...request, to } : request, () => Promise.resolve(channels))
+    notifyChannels(to ? { ...request, to } : request, () => channelsAt(channels))
 
   test('is posted as JSON, and told', async () => {
     expect(await tell({ ops: address })).toEqual({ told: ['ops'], failed: [] })
@@ -117,6 +124,7 @@ describe('a notice', () => {
         type: 'application/json',
         body: {
           text: 'it is "done" → 3.6.16\n',
+          event: 'step',
           run: 'upgrade-demo',
           runbook: 'upgrade',
           cluster: 'demo',
@@ -130,7 +138,7 @@ describe('a notice', () => {
 
   test('says where the run is to be seen, where that is known', async () => {
     const ui = { base: 'https://temporal.example.org/', namespace: 'ops' }
-    await notifyChannels(request, () => Promise.resolve({ ops: address }), ui)
+    await notifyChannels(request, () => channelsAt({ ops: address }), { ui })
     expect(posts).toMatchObject([
       { body: { url: 'https://temporal.example.org/namespaces/ops/workflows/upgrade-demo' } },
     ])

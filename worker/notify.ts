@@ -1,41 +1,36 @@
 import { appendFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { runPage, type UiNamespace } from '../dsl/pages/run-page.ts'
-import type { NotifyRequest } from '../workflows/contract/run-api.ts'
+import { secretValue } from '../activities/redact/secret-value.ts'
+import { secrets } from '../activities/redact/secrets.ts'
+import { reportPage, runPage, type UiNamespace } from '../dsl/pages/run-page.ts'
+import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { NoticeResult } from '../workflows/contract/ports.ts'
-import type { Channels } from './channels.ts'
+import { type Channel, type Channels, wants } from './channels.ts'
+import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../dsl/text/json.ts'
 import { messageOf } from '../dsl/text/text.ts'
 
-/** The JSON for a channel. It is the body of a POST request, or a line in a file. */
-export interface NoticeBody {
-  readonly text: string
-  /** The ID of the run. */
-  readonly run: string
-  /** The run's page in the Temporal UI, if its address is known. */
-  readonly url?: string
-  readonly runbook: string
-  readonly cluster?: string
-  readonly step: string
-  /** The ID of the notice. A notice can arrive twice with the same ID, if the worker dies after sending it. */
-  readonly id: string
-  /** ISO time in UTC. */
-  readonly at: string
+/** The addresses for the links in notices, as far as they are known. */
+export interface NoticeLinks {
+  readonly ui?: UiNamespace | undefined
+  readonly recordUrl?: string | undefined
 }
 
 /**
- * Sends a notice to all channels, or to those in `to`, at the same time. Never throws. The result contains the errors.
+ * Sends a notice to the channels that want it, or to those in `to`, at the same time. Never throws. The result contains
+ * the errors.
  */
 export async function notifyChannels(
   request: NotifyRequest,
   readChannels: () => Promise<Channels>,
-  ui?: UiNamespace,
+  links: NoticeLinks = {},
 ): Promise<NoticeResult> {
   const channels = await readChannels().catch((error: unknown) => new Error(messageOf(error)))
   if (channels instanceof Error)
     return { told: [], failed: [{ channel: 'anybody', reason: channels.message }] }
-  const body = bodyOf(request, ui)
-  const names = request.to ?? Object.keys(channels)
+  const body = bodyOf(request, links)
+  const wanting = Object.entries(channels).filter(([, channel]) => wants(channel, body.event, body.cluster))
+  const names = request.to ?? wanting.map(([name]) => name)
   const results = await Promise.all([...new Set(names)].map((name) => send(name, channels, body)))
   return {
     told: results.flatMap(({ channel, reason }) => (reason === undefined ? [channel] : [])),
@@ -43,16 +38,21 @@ export async function notifyChannels(
   }
 }
 
-function bodyOf({ run, step, text }: NotifyRequest, ui: UiNamespace | undefined): NoticeBody {
+function bodyOf(
+  { run, step, text, event, name = step }: NotifyRequest,
+  { ui, recordUrl }: NoticeLinks,
+): NoticeBody {
   const { id, key, runbook, cluster } = run
   return {
-    text,
+    text: secrets.text(text),
+    event: event ?? 'step',
     run: id,
     ...(ui !== undefined && { url: runPage(ui, id) }),
+    ...(recordUrl !== undefined && { report: reportPage(recordUrl, key) }),
     runbook,
     ...(cluster !== undefined && { cluster }),
     step,
-    id: `${key}/${step}`,
+    id: `${key}/${name}`,
     at: new Date().toISOString(),
   }
 }
@@ -64,12 +64,14 @@ interface Sent {
 }
 
 async function send(channel: string, channels: Channels, body: NoticeBody): Promise<Sent> {
-  const address = own(channels, channel)
-  if (address === undefined) return { channel, reason: noSuchChannel(channels) }
-  const reason = address.startsWith('file:')
-    ? await append(address.slice('file:'.length), body)
-    : await postWithRetries(address, body)
+  const found = own(channels, channel)
+  const reason = found === undefined ? noSuchChannel(channels) : await deliver(found, body).catch(messageOf)
   return { channel, ...(reason !== undefined && { reason }) }
+}
+
+async function deliver({ url, format, key }: Channel, notice: NoticeBody): Promise<string | undefined> {
+  const body = noticeFormats[format](notice, key && (await secretValue(key, 'the key of the channel')))
+  return url.startsWith('file:') ? append(url.slice('file:'.length), body) : postWithRetries(url, body)
 }
 
 function noSuchChannel(channels: Channels): string {
@@ -79,7 +81,7 @@ function noSuchChannel(channels: Channels): string {
     : `there is no such channel, only ${names.join(', ')}`
 }
 
-async function append(file: string, body: NoticeBody): Promise<string | undefined> {
+async function append(file: string, body: object): Promise<string | undefined> {
   try {
     await appendFile(file, `${JSON.stringify(body)}\n`)
     return undefined
@@ -92,12 +94,12 @@ async function append(file: string, body: NoticeBody): Promise<string | undefine
 const pausesMs = [500, 2000]
 const timeoutMs = 10_000
 
-/** Posts a notice. Retries if there is no answer, and after the status codes 429 and 5xx. */
-async function postWithRetries(address: string, body: NoticeBody): Promise<string | undefined> {
+/** Posts a notice. Retries if there is no answer, and after the status codes 429 and 5xx, as late as they ask for, within limits. */
+async function postWithRetries(address: string, body: object): Promise<string | undefined> {
   let answer = await post(address, body)
   for (const pauseMs of pausesMs) {
     if (!answer.again) break
-    await sleep(pauseMs)
+    await sleep(Math.min(Math.max(pauseMs, answer.afterMs ?? 0), timeoutMs))
     answer = await post(address, body)
   }
   return answer.reason
@@ -105,8 +107,8 @@ async function postWithRetries(address: string, body: NoticeBody): Promise<strin
 
 async function post(
   address: string,
-  body: NoticeBody,
-): Promise<{ readonly reason?: string; readonly again: boolean }> {
+  body: object,
+): Promise<{ readonly reason?: string; readonly again: boolean; readonly afterMs?: number }> {
   try {
     const answer = await fetch(address, {
       method: 'POST',
@@ -116,7 +118,12 @@ async function post(
     })
     await answer.body?.cancel()
     if (answer.ok) return { again: false }
-    return { reason: `it answered ${answer.status}`, again: answer.status >= 500 || answer.status === 429 }
+    const afterMs = Number(answer.headers.get('retry-after')) * 1000 || 0
+    return {
+      reason: `it answered ${answer.status}`,
+      again: answer.status >= 500 || answer.status === 429,
+      afterMs,
+    }
   } catch (error) {
     return { reason: reasonOf(error), again: true }
   }

@@ -113,7 +113,7 @@ function unknown(name: string, sources: readonly RunbookSource[]): string {
   const own = hint.startsWith('Did you mean')
     ? ''
     : ' For your own runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
-  return `There is no runbook "${name}". ${hint} \`quorate runbooks\` lists all runbooks.${own}`
+  return `There is no runbook "${name}". ${hint} \`quorate runbooks\` and the workflow quorate-START-HERE list all runbooks.${own}`
 }
 
 /** Returns the YAML files in a directory, without tests. */

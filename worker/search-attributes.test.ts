@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { advice } from './search-attributes.ts'
+import { searchAttributes, advice } from './search-attributes.ts'
 
 test.each([
   [
@@ -20,3 +20,26 @@ test.each([
 ] as const)('search attributes that are missing: %s', (_where, [namespace, address], says) => {
   expect(advice(namespace, address, new Error('not allowed'))).toMatch(says)
 })
+
+// A stand-in for Temporal Cloud, which cannot run here: https://docs.temporal.io/search-attribute.
+test.each([
+  [[], true],
+  [['QuorateBy'], false],
+])(
+  'without the operator service, queries tell whether the attributes exist (missing: %j)',
+  async (missing: string[], known) => {
+    const denied = () => Promise.reject(new Error('Request unauthorized.'))
+    const countWorkflowExecutions = async ({ query }: { query: string }) => {
+      if (missing.some((name) => query.startsWith(name))) throw new Error('invalid search attribute')
+    }
+    const connection = {
+      operatorService: { listSearchAttributes: denied, addSearchAttributes: denied },
+      workflowService: { countWorkflowExecutions },
+    }
+    const attributes = searchAttributes(connection as never, {
+      namespace: 'ops',
+      address: 'ops.tmprl.cloud:7233',
+    })
+    expect([await attributes.known(), (await attributes.register()) === undefined]).toEqual([known, known])
+  },
+)

@@ -21,16 +21,23 @@ export function searchAttributes(
   { namespace, address }: Pick<TemporalSettings, 'namespace' | 'address'>,
 ): SearchAttributes {
   let allThere = false
-  const missing = async (): Promise<readonly string[]> => {
-    const { customAttributes } = await connection.operatorService.listSearchAttributes({ namespace })
-    return attributeNames.filter((name) => Number(customAttributes?.[name]) !== keyword)
-  }
+  // Temporal Cloud does not let workers use the operator service. Every server refuses a query for an unknown attribute.
+  const isUnknown = (name: string): Promise<boolean> =>
+    connection.workflowService.countWorkflowExecutions({ namespace, query: `${name} = "-"` }).then(
+      () => false,
+      () => true,
+    )
+  const missing = (): Promise<readonly string[]> =>
+    connection.operatorService.listSearchAttributes({ namespace }).then(
+      ({ customAttributes }) => attributeNames.filter((name) => Number(customAttributes?.[name]) !== keyword),
+      async () => {
+        const unknown = await Promise.all(attributeNames.map(isUnknown))
+        return attributeNames.filter((_, at) => unknown[at])
+      },
+    )
   return {
     async known() {
-      allThere ||= await missing().then(
-        (list) => list.length === 0,
-        () => false,
-      )
+      allThere ||= (await missing()).length === 0
       return allThere
     },
     async register() {

@@ -5,6 +5,9 @@ import { allowedAddresses } from '../activities/http/allowed.ts'
 import { createEnvironment } from '../activities/action/environment.ts'
 import { kindFrom } from '../activities/kind/own-kind.ts'
 import { actionFrom } from '../activities/own/own-action.ts'
+import { readRecovery } from '../audit/report/build.ts'
+import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
+import { keepCatalogue } from './keep-catalogue.ts'
 import { createActivities } from './activities.ts'
 import { workflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
@@ -45,7 +48,7 @@ export async function startWorker(
   say: (line: string) => void,
 ): Promise<RunningWorker> {
   await loadInventory(configuration.inventory)
-  await loadPolicy(configuration.policy)
+  policyWarnings(await loadPolicy(configuration.policy)).forEach(say)
   await channelsOf(configuration)
   installRuntime(logger)
   const connection = await connect(configuration.temporal)
@@ -71,7 +74,16 @@ async function serve(
   configuration: Configuration,
   { connection, record, say }: Serving,
 ): Promise<RunningWorker> {
-  const { temporal, taskQueue, inventory, runbooks, heartbeatTimeoutMs, uiUrl } = configuration
+  const {
+    temporal,
+    taskQueue,
+    inventory,
+    runbooks,
+    heartbeatTimeoutMs,
+    uiUrl = '',
+    recordUrl,
+    remindAfterMs,
+  } = configuration
   const { namespace } = temporal
   const own = await loadOwn(configuration.actions, catalogue)
   own.problems.forEach(say)
@@ -88,21 +100,28 @@ async function serve(
   const client = new Client({ connection, namespace })
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), workflowBundle()])
+  const shared = {
+    catalogue: actions,
+    client,
+    runbooks: [ownRunbooks(), ...runbooks],
+    ui: { base: uiUrl, namespace, taskQueue },
+    recordUrl,
+    say,
+  }
   const worker = await Worker.create({
     connection,
     namespace,
     taskQueue,
     workflowBundle: { codePath },
     activities: createActivities({
-      catalogue: actions,
+      ...shared,
       environment,
-      client,
-      runbooks: [ownRunbooks(), ...runbooks],
       policy: () => loadPolicy(configuration.policy),
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),
       channels: () => channelsOf(configuration),
-      ...(uiUrl !== undefined && { ui: { base: uiUrl, namespace } }),
+      remindAfterMs,
+      recovery: async (key) => readRecovery(await record.archive(), key),
     }),
     // After this time, the runs of a killed worker go to another one.
     stickyQueueScheduleToStartTimeout: '2s',
@@ -113,7 +132,8 @@ async function serve(
     shutdownForceTime: '15s',
   })
   const collecting = startCollecting(configuration, client, () => record.archive(), say)
-  const ended = runThenClose(worker, [environment, collecting, record, connection])
+  const listing = keepCatalogue({ ...shared, inventory: () => environment.inventory() })
+  const ended = runThenClose(worker, [listing, environment, collecting, record, connection])
   return { ...(advice !== undefined && { advice }), ended, stop: () => stopped(worker, ended) }
 }
 

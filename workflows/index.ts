@@ -3,6 +3,7 @@
  * name of a runbook, and starts the default export.
  */
 export { quorateActivity } from './run/elsewhere.ts'
+export { quorateCatalogue } from './catalogue/catalogue.ts'
 export { quorateFleet } from './fleet/fleet.ts'
 export { quorateLock } from './run/lock.ts'
 export { quoratePlan } from './plan/plan-workflow.ts'

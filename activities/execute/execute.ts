@@ -188,14 +188,16 @@ async function runGate(performance: Performance, prepared: PreparedAction, gate:
     throw new InputError(
       `${action.name} cannot be a gate, because a gate runs its action many times and this one has an effect (${action.effect}).`,
     )
-  const look = (limitMs: number) => {
+  const look = async (limitMs: number) => {
     record.polled()
     const ms = Math.min(limitMs, action.timeoutMs)
-    return withinTime(
+    const output = await withinTime(
       { ms, signal: attempt.signal },
       async (signal) => asJson(await prepared.run(await contextFor(performance, signal))),
       timedOut(action, ms),
     )
+    record.saw(output)
+    return output
   }
   return pollGate(gate, { look, signal: attempt.signal, onProgress })
 }

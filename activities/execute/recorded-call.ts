@@ -1,4 +1,5 @@
 import type { EventData } from '../../audit/record/event.ts'
+import { takesWrites } from '../../dsl/inventory/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind } from '../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
@@ -23,6 +24,8 @@ export interface RecordedCall {
   guard<Name extends 'guard.passed' | 'guard.overridden'>(name: Name, data: EventData[Name]): Promise<void>
   /** Counts a poll of a gate. */
   polled(): void
+  /** Notes the output of a poll. */
+  saw(output: Json): void
   /** Notes a change that has no event. Throws if the attempt must stop. */
   touch(): void
   /** Records the output. Throws if the record cannot be written. */
@@ -46,11 +49,13 @@ export function recordedCall(call: Call): RecordedCall {
   const startMs = performance.now()
   const begun = entry('action.begun', beginning(call))
   let polls = 0
+  let writableAt: string | undefined
   let written = false
   let finished = false
   const took = () => ({
     ms: Math.round(performance.now() - startMs),
     ...(request.gate && { polls }),
+    ...(writableAt !== undefined && { writableAt }),
   })
   /** Records the end. For a read, records the beginning too. */
   const finish = (end: Entry): Promise<unknown> => {
@@ -69,6 +74,9 @@ export function recordedCall(call: Call): RecordedCall {
     },
     guard: (name, data) => record.intent(record.entries()(name, data)),
     polled: () => void polls++,
+    saw(output) {
+      if (takesWrites(output)) writableAt ??= new Date().toISOString()
+    },
     touch() {
       if (record.stopped) throw record.stopped
       record.touch()

@@ -21,7 +21,7 @@ describe('the probe’s meter', () => {
   ]
   const rows: readonly (readonly [string, readonly Event[], number, object])[] = [
     [
-      'counts nothing before the first acknowledgement',
+      'counts an outage that began before the probe',
       [
         ['+', 0],
         ['x', 5000],
@@ -29,7 +29,16 @@ describe('the probe’s meter', () => {
         ['!', 5004],
       ],
       6000,
-      { acknowledged: 1, failed: {}, firstMs: 5004, longestGapMs: 0, unavailableMs: 0 },
+      { acknowledged: 1, firstMs: 5004, longestGapMs: 5004, longestGapAtMs: 0, unavailableMs: 5004 },
+    ],
+    [
+      'does not count a slow first connection',
+      [
+        ['+', 0],
+        ['!', 1500],
+      ],
+      2000,
+      { longestGapMs: 0, unavailableMs: 0 },
     ],
     [
       'returns the last error before the first acknowledgement',
@@ -38,7 +47,7 @@ describe('the probe’s meter', () => {
         ['x', 7],
       ],
       10,
-      { acknowledged: 0, failed: {}, longestGapMs: 0, unavailableMs: 0, refusal: 'refused at 7' },
+      { acknowledged: 0, longestGapMs: 10, unavailableMs: 0, refusal: 'refused at 7' },
     ],
     [
       'counts the time of a request as a gap',

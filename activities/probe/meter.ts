@@ -4,7 +4,8 @@ export type RequestKind = 'writes' | 'reads'
 
 /**
  * Counts requests and measures gaps: times when no request was acknowledged. A gap begins with the first request after
- * an acknowledgement and ends with the next acknowledgement. Gaps count only after the first acknowledgement.
+ * an acknowledgement and ends with the next acknowledgement. The time before the first acknowledgement
+ * is a gap only if a request failed in it, because the first connection may be slow.
  */
 export interface Meter {
   asked(kind: RequestKind, atMs: number): void
@@ -65,12 +66,14 @@ function createCounter(before: RequestStats | undefined) {
   const longer = (gap: Gap, now: number) =>
     lengthOf(gap, now) > longest.ms ? { ms: lengthOf(gap, now), atMs: gap.atMs } : longest
   const outage = (gap: Gap, now: number) => (lengthOf(gap, now) > unavailableFromMs ? lengthOf(gap, now) : 0)
+  const isConnecting = (): boolean => firstMs === undefined && failed.size === 0
 
   return {
     asked(atMs: number): void {
-      if (firstMs !== undefined) open ??= { atMs, missedMs: 0 }
+      open ??= { atMs, missedMs: 0 }
     },
     acknowledged(atMs: number): void {
+      if (isConnecting()) open = undefined
       acknowledged++
       firstMs ??= atMs
       refusal = undefined
@@ -81,21 +84,22 @@ function createCounter(before: RequestStats | undefined) {
     },
     failed(reason: string, message: string): void {
       if (firstMs === undefined) refusal = message
-      else failed.set(reason, (failed.get(reason) ?? 0) + 1)
+      failed.set(reason, (failed.get(reason) ?? 0) + 1)
     },
     missed(ms: number): void {
       if (open !== undefined) open = { ...open, missedMs: open.missedMs + ms }
     },
     waitingMs: (atMs: number): number => (open === undefined ? 0 : lengthOf(open, atMs)),
     figures(now: number): RequestStats {
-      const { ms, atMs } = open === undefined ? longest : longer(open, now)
+      const gap = isConnecting() ? undefined : open
+      const { ms, atMs } = gap === undefined ? longest : longer(gap, now)
       return {
         acknowledged,
         failed: Object.fromEntries(failed),
         ...(firstMs !== undefined && { firstMs }),
         longestGapMs: ms,
         ...(atMs !== undefined && { longestGapAtMs: atMs }),
-        unavailableMs: unavailableMs + (open === undefined ? 0 : outage(open, now)),
+        unavailableMs: unavailableMs + (gap === undefined ? 0 : outage(gap, now)),
         ...(refusal !== undefined && { refusal }),
       }
     },

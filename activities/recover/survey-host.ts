@@ -12,7 +12,7 @@ import { hostFacts } from '../host/look/facts.ts'
 import { layoutOn, memberOn } from '../common/look-up.ts'
 import { serviceState } from '../etcd/managers/manager.ts'
 import { hasFailed, type LastStart } from '../etcd/managers/exit-cause.ts'
-import { readLastStart } from '../etcd/managers/last-start.ts'
+import { readLastStart, readLeaderLoss } from '../etcd/managers/last-start.ts'
 import type { RemoteHost } from '../host/ssh/remote-host.ts'
 import { whyNotMounted } from '../host/look/not-mounted.ts'
 import { ownerOnHost } from '../host/look/owner.ts'
@@ -70,6 +70,7 @@ function blankView(cluster: Cluster, host: string): HostView {
     lastEnd: 'unknown',
     failure: '',
     certificatesEnded: [],
+    leaderLostAt: '',
   }
 }
 
@@ -84,12 +85,13 @@ async function lookOnHost(
   const directories = await dataDirectories(host, layout)
   const { inPlace, aside } = directories
   const data = hasData(directories, name)
-  const [service, facts, owner, settings, lastStart] = await Promise.all([
+  const [service, facts, owner, settings, lastStart, leaderLostAt] = await Promise.all([
     serviceState(host, layout).catch(() => 'unknown' as const),
     attempt(() => hostFacts(host, layout)),
     attempt(() => ownerOnHost(host, layout)),
     readSettings(host, layout).catch(() => undefined),
     data.is === 'yes' && !answers ? readLastStart(host, layout.service) : undefined,
+    answers ? readLeaderLoss(host, layout.service) : '',
   ])
   const known = 'value' in facts ? facts.value : undefined
   const seen = {
@@ -102,6 +104,7 @@ async function lookOnHost(
     owner: 'value' in owner ? owner.value : '',
     certificatesEnded: settings === undefined ? [] : await expiredOn(host, layout, settings),
     ...(lastStart && judgeLastEnd(lastStart, known?.freeBytes)),
+    leaderLostAt,
   }
   if (data.is === 'unknown') return { ...seen, why: data.why }
   if (!inPlace || data.is === 'no') {

@@ -37,6 +37,7 @@ const host = (name: string, over: Partial<HostView> = {}): HostView => ({
     lastEnd: 'stopped',
     failure: '',
     certificatesEnded: [],
+    leaderLostAt: '',
     ...over,
   },
 })

@@ -39,6 +39,7 @@ export const hostView = z.strictObject({
     ),
   failure: text.describe('Why its etcd does not start, from its log, as sentences; "" if nothing says so'),
   certificatesEnded: z.array(text).describe('Paths of the expired certificates of its etcd'),
+  leaderLostAt: text.describe('When its running etcd lost its leader, by its log, in UTC; "" if unknown'),
 })
 
 export const choice = z.strictObject({

@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client'
+import { withoutHelpers } from '../../dsl/pages/run-page.ts'
 import { messageOf } from '../record/failure.ts'
 import type { Store } from '../record/store.ts'
 import { collectRun, type Redactor } from './collect-run.ts'
@@ -76,7 +77,7 @@ const endedSince = (taskQueue: string, sinceMs: number): string =>
 
 /** The Temporal query for runs and plans that have ended. It excludes locks, and executions that continued as new. */
 export const endedRuns = (taskQueue: string): string =>
-  `TaskQueue = "${taskQueue}" AND WorkflowType != "quorateLock" AND WorkflowType != "quorateActivity" AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
+  `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
 
 async function collect(
   { client, namespace, store, seal, clean }: CollectorOptions,

@@ -1,4 +1,5 @@
 import { defaultPayloadConverter } from '@temporalio/common'
+import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { isRecord, type Json, recordOf } from '../../dsl/text/json.ts'
 import type {
   EvidenceRequest,
@@ -52,19 +53,28 @@ export function readHistory(executions: readonly Execution[]): ReadHistory | und
     status: closing.status,
     ended: {
       ...closing.ended,
-      ...(closing.ended.outcome === 'cancelled' && typeof outcome === 'string' ? { message: outcome } : {}),
+      ...(closing.ended.outcome === 'cancelled' && { message: cancelledText(events, outcome) }),
       startedMs,
       endedMs: timeOf(last),
     },
   }
 }
 
+function cancelledText(events: readonly HistoryEvent[], outcome: unknown): string {
+  const identity = events.flatMap(
+    (event) => event.workflowExecutionCancelRequestedEventAttributes?.identity || [],
+  )[0]
+  return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}${identity ? `\nThe request to cancel came from ${identity}.` : ''}`
+}
+
 function requestIn({
   workflowExecutionStartedEventAttributes: started,
 }: HistoryEvent): ReadHistory['request'] {
-  const fields = started?.memo?.fields
-  const by: unknown = fields?.['by'] && read(fields['by'])
-  const reason: unknown = fields?.['reason'] && read(fields['reason'])
+  const given = (name: string): unknown => {
+    const field = started?.memo?.fields?.[name]
+    return field ? read(field) : recordOf(recordOf(firstOf(started?.input))[runOptionsKey])[name]
+  }
+  const [by, reason] = [given('by'), given('reason')]
   return {
     inputs: asJson(firstOf(started?.input) ?? {}),
     by: typeof by === 'string' && by !== '' ? by : started?.identity || 'someone',

@@ -136,6 +136,7 @@ export interface RunBegan {
   readonly reason?: string
   readonly cluster?: string
   readonly policy?: Json
+  readonly recovers?: true
 }
 
 export type RunOutcome =
@@ -169,6 +170,7 @@ interface Failed {
 
 interface Polled {
   readonly polls?: number
+  readonly writableAt?: string
 }
 
 interface Evidence {

@@ -11,7 +11,10 @@ interface EventDoc<Name extends EventName> {
 
 const timed = { ms: 'duration in milliseconds, by the monotonic clock' }
 const failed = { message: 'the message shown to people' }
-const polled = { polls: 'for a gate: the number of polls' }
+const polled = {
+  polls: 'for a gate: the number of polls',
+  writableAt: 'for a gate on etcd: the first time that it saw a quorum and no alarm',
+}
 const attempt = { ...failed, ...timed, ...polled }
 const evidence = {
   entry:
@@ -46,6 +49,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       inputs: 'validated inputs, including defaults',
       by: 'the person who started the run',
       reason: 'the reason given',
+      recovers: '`true` if the runbook may recover a cluster',
       cluster: 'the cluster whose lock the run holds',
       policy: 'the policy at the start of the run: who may decide',
     },

@@ -15,7 +15,7 @@ type RunRef = Pick<RunIdentity, 'id' | 'key'>
 
 export interface RunStart {
   readonly whose: RunRef
-  readonly loaded: Pick<LoadedRun, 'program' | 'inputs' | 'hash' | 'by' | 'policy'>
+  readonly loaded: Pick<LoadedRun, 'program' | 'inputs' | 'hash' | 'by' | 'policy' | 'recovers'>
   /** Digest of the blob with `programText`. */
   readonly program: string
   readonly at: string
@@ -47,6 +47,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       ...(reason === undefined || reason === '' ? {} : { reason }),
       ...(cluster !== undefined && { cluster }),
       ...(policy !== undefined && { policy: asJson(policy) }),
+      ...(loaded.recovers && { recovers: true }),
     },
   }
 }

@@ -1,4 +1,5 @@
 import type { Availability } from '../../dsl/inventory/availability.ts'
+import { lossWording, type Recovery, wordingText } from '../../dsl/inventory/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, RunBegan, RunEnded } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'
@@ -21,6 +22,7 @@ export function answerOf(
   { run, workflow, began, ended, firstMs, lastMs, cancelAsked, plan }: RunFacts,
   steps: readonly StepReport[],
   availability: Availability | undefined,
+  recovery: Recovery | undefined,
 ): Answer {
   return {
     run,
@@ -31,16 +33,22 @@ export function answerOf(
     outcome: ended?.outcome ?? 'open',
     message: ended?.message ?? '',
     outputs: ended?.outputs,
-    lost: lostIn(ended?.outputs, steps),
+    lost: [...(recovery ? lostInRecovery(recovery) : lostOutputs(ended?.outputs)), ...lostInSteps(steps)],
     availability,
     cancelAsked,
     plan,
   }
 }
 
-function lostIn(outputs: Json | undefined, steps: readonly StepReport[]): readonly string[] {
+/** The outputs of released runbooks may claim more than anybody knew, so they are not used. */
+function lostInRecovery(recovery: Recovery): readonly string[] {
+  const { source } = recovery
+  const loses = source !== undefined && !source.undone && (source.lost > 0 || source.whyMore !== '')
+  return loses ? [wordingText(lossWording(recovery))] : []
+}
+
+function lostInSteps(steps: readonly StepReport[]): readonly string[] {
   return [
-    ...lostOutputs(outputs),
     ...steps
       .filter(({ effect, status }) => effect === 'destroy' && status === 'done')
       .map(({ step, summary, action }) => `${summary ?? step} (${action}) destroyed data, as requested.`),

@@ -88,16 +88,19 @@ export function attemptsCollector(limits: Limits) {
     else if (kept <= limits.calls) one.output = event.data.output
   }
 
+  function countedCall(event: CallEvent): Open<Call> {
+    counts[event.name.startsWith('command.') ? 'commands' : 'etcdCalls'] += 1
+    return newCall(event)
+  }
+
   function call(event: CallEvent): void {
     const one = tryOf(event)
     if (event.name === 'command.begun' || event.name === 'etcd.begun') {
-      if (event.name === 'command.begun') counts.commands += 1
-      else counts.etcdCalls += 1
-      one.pending.push({ id: event.id, call: newCall(event) })
+      one.pending.push({ id: event.id, call: countedCall(event) })
       return
     }
     const at = indexOfEnded(event, one.pending)
-    const begun = one.pending.splice(at, at < 0 ? 0 : 1)[0]?.call ?? newCall(event)
+    const begun = one.pending.splice(at, at < 0 ? 0 : 1)[0]?.call ?? countedCall(event)
     endCall(begun, event)
     if (kept >= limits.calls * (begun.status === 'done' ? 1 : 2)) {
       one.callsLeftOut += 1

@@ -1,12 +1,14 @@
 import { availabilityIn } from '../../dsl/inventory/availability.ts'
+import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import type { AuditEvent } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
 import { answerOf, type RunFacts } from './answer.ts'
 import { attemptsCollector, type Limits, momentOf, selectSteps } from './attempts.ts'
 import { commandLine, commandText, compact } from './lines.ts'
-import { clusterCollector } from './cluster.ts'
+import { clusterCollector, nowText } from './cluster.ts'
 import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Unfinished } from './model.ts'
 import { peopleCollector } from './people.ts'
+import { RecoveryCollector, withOutage } from './recovery.ts'
 import { troublesOf } from './troubles.ts'
 
 /** The limits of a report for people. The JSON report has none. */
@@ -29,11 +31,19 @@ export async function readReport(
   return builder.report(verification)
 }
 
+/** Returns the figures of a recovery so far, or undefined if the run is none. Throws `StoreError`. */
+export const readRecovery = async (
+  store: Pick<Store, 'events'>,
+  run: string,
+): Promise<Recovery | undefined> =>
+  (await readReport(store, run, { limits: { steps: 0, calls: 0 } }))?.recovery
+
 /** Builds a report from a run's events, added in their order. */
 export function reportBuilder(limits: Limits = everything) {
   const attempts = attemptsCollector(limits)
   const people = peopleCollector()
   const cluster = clusterCollector()
+  const recovering = new RecoveryCollector()
   const guards: GuardReport[] = []
   const bypassed: Bypassed[] = []
   const repeated: Repeated[] = []
@@ -48,6 +58,7 @@ export function reportBuilder(limits: Limits = everything) {
     facts ??= { run: event.run, workflow: event.workflow, firstMs: atMs, lastMs: atMs, cancelAsked: false }
     facts.lastMs = Math.max(facts.lastMs, atMs)
     attempts.add(event)
+    recovering.add(event)
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the collectors above have the rest
     switch (event.name) {
       case 'run.began':
@@ -67,11 +78,12 @@ export function reportBuilder(limits: Limits = everything) {
         facts.measured = event.data.availability
         return
       case 'action.begun':
+        cluster.begun(event.action ?? '', event.data.effect)
         if ((event.attempt ?? 1) > 1) repeated.push({ atMs, step, attempt: event.attempt ?? 1 })
         return
       case 'action.done':
       case 'action.found':
-        cluster.add(event.data.output, atMs, step)
+        cluster.done(event.action, event.data.output, { atMs, step })
         return
       case 'action.refused':
         if (event.data.guard !== undefined)
@@ -109,17 +121,21 @@ export function reportBuilder(limits: Limits = everything) {
       const all = attempts.all()
       const steps = selectSteps(all, limits.steps)
       const decisions = people.all()
-      const availability = availabilityIn({ availability: facts.ended?.availability ?? facts.measured })
+      const measured = availabilityIn({ availability: facts.ended?.availability ?? facts.measured })
+      const change = cluster.change()
+      const recovery =
+        facts.ended?.outcome === 'planned' ? undefined : recovering.recovery(nowText(change), measured)
       return {
         v: 1,
-        answer: answerOf(facts, all, availability),
+        answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, recovery),
+        recovery,
         troubles: troublesOf(all, decisions, facts.ended?.outcome),
         steps,
         stepsLeftOut: all.length - steps.length,
         decisions,
         guards,
         margin: cluster.margin(),
-        cluster: cluster.change(),
+        cluster: change,
         unfinished: unfinishedIn(all),
         bypassed,
         repeated,

@@ -1,34 +1,56 @@
 import { type ClusterModel, differencesOf, type MemberDifference } from '../../dsl/inventory/cluster-model.ts'
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import { entriesOf } from './lines.ts'
+import { recordOf } from '../../dsl/text/json.ts'
 import type { ClusterChange, ClusterState, MarginPoint, MemberState } from './model.ts'
+import { lostSurveyIn, surveyedMembers } from './survey.ts'
+import { counted, moment } from './times.ts'
 
-/** Follows the cluster's state through the outputs of actions. It understands outputs in the form of `etcd.inspect`. */
+type Seen = Pick<ClusterState, 'atMs' | 'step'>
+
+/** Follows the cluster's state through the outputs of actions: of surveys, and those in the form of `etcd.inspect`. */
 export function clusterCollector() {
   const margin: MarginPoint[] = []
   let before: ClusterState | undefined
   let after: ClusterState | undefined
+  let [changesBefore, changesAfter] = [0, 0]
+  const see = (state: ClusterState): void => {
+    if (before === undefined) changesBefore = changesAfter
+    before ??= state
+    after = state
+    changesAfter = 0
+  }
   return {
     margin: (): readonly MarginPoint[] => margin,
     change: (): ClusterChange | undefined =>
-      before === undefined || after === undefined
-        ? undefined
-        : { before, after, differences: changesOf(before, after) },
-    add(output: Json, atMs: number, step: string): void {
-      const found = marginIn(output)
-      if (found !== undefined) margin.push({ atMs, step, ...found })
-      const members = membersIn(output)
+      before &&
+      after && { before, after, differences: changesOf(before, after), changesBefore, changesAfter },
+    /** Counts an action that may change the members or whether they serve. */
+    begun(action: string, effect: string): void {
+      if (effect === 'disrupt' || effect === 'destroy' || /^(service\.start|etcd\.member\.)/.test(action))
+        changesAfter += effect === 'read' ? 0 : 1
+    },
+    done(action: string | undefined, output: Json, seen: Seen): void {
+      const survey = lostSurveyIn(action, output)
+      const members = survey ? surveyedMembers(survey) : membersIn(output)?.map(memberState)
+      const found = survey && members ? withoutQuorum(members.length) : marginIn(output)
+      if (found !== undefined) margin.push({ ...seen, ...found })
       if (members === undefined) return
-      const state = { atMs, step, members: members.map(memberState) }
-      before ??= state
-      after = state
+      const { clusterId } = recordOf(output)
+      see({ ...seen, members, ...(typeof clusterId === 'string' && clusterId !== '' && { clusterId }) })
     },
   }
 }
 
-function marginIn(output: Json): Pick<MarginPoint, 'voters' | 'quorum' | 'margin'> | undefined {
-  const { voters, quorum, margin } = Object.fromEntries(entriesOf(output))
+type Margin = Omit<MarginPoint, keyof Seen>
+
+function withoutQuorum(voters: number): Margin {
+  const quorum = Math.floor(voters / 2) + 1
+  return { voters, quorum, margin: -quorum }
+}
+
+function marginIn(output: Json): Margin | undefined {
+  const { voters, quorum, margin } = recordOf(output)
   if (typeof voters !== 'number' || typeof quorum !== 'number' || typeof margin !== 'number') return undefined
   return { voters, quorum, margin }
 }
@@ -39,10 +61,31 @@ const memberState = (member: MemberStatus): MemberState => ({
   version: member.version,
   learner: member.isLearner,
   leads: member.isLeader,
-  serves: member.reachable,
+  serves: member.serves === 'yes',
+  ...(member.serves === 'unknown' && { unknown: true }),
   healthy: member.healthy,
   why: member.why,
 })
+
+/** Describes the cluster at the end of a run. After a change that nothing looked at, its state is not known. */
+export function nowText(change: ClusterChange | undefined): string {
+  if (change === undefined) return 'not known: the run did not look at the members.'
+  const { before, after, changesAfter } = change
+  const { members, clusterId, atMs } = after
+  const unknown = members.filter((member) => member.unknown).length
+  const state = [
+    `${members.filter(({ healthy }) => healthy).length} of ${counted(members.length, 'member')} healthy`,
+    unknown > 0 && `${unknown} not known`,
+    hasNewId(change) && `new cluster ID ${clusterId} (before: ${before.clusterId})`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+  if (changesAfter === 0) return `${state}, as seen at ${moment(atMs)} UTC.`
+  return `not known: ${counted(changesAfter, 'change')} followed the last look. At ${moment(atMs)} UTC: ${state}.`
+}
+
+export const hasNewId = ({ before, after }: ClusterChange): boolean =>
+  before.clusterId !== undefined && after.clusterId !== undefined && before.clusterId !== after.clusterId
 
 /** The differences in the form that plans use, plus a change of the leader. */
 function changesOf(before: ClusterState, after: ClusterState): readonly MemberDifference[] {
@@ -51,15 +94,17 @@ function changesOf(before: ClusterState, after: ClusterState): readonly MemberDi
     was === is || is === ''
       ? []
       : [{ kind: 'changed', member: is, what: [`leads now, instead of ${was || 'nobody'}`] }]
-  return [...differencesOf(modelOf(before), modelOf(after)), ...led]
+  return [...differencesOf(modelOf(before, after), modelOf(after, before)), ...led]
 }
 
 const leaderOf = ({ members }: ClusterState): string => members.find(({ leads }) => leads)?.name ?? ''
 
-function modelOf(state: ClusterState): ClusterModel {
+/** A member that did not answer is not known to be down, so it takes the `other` state and shows no difference. */
+function modelOf(state: ClusterState, other: ClusterState): ClusterModel {
   return {
     leader: leaderOf(state),
-    members: state.members.map(({ name, host, learner, serves: up, version }) => {
+    members: state.members.map(({ name, host, learner, serves, unknown, version }) => {
+      const up = unknown ? other.members.some((one) => one.name === name && one.serves) : serves
       return { name, host, learner, version, id: '', up }
     }),
   }

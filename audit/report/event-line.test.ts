@@ -52,7 +52,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'command.begun',
     { ...command, argv: ['sh', '-c', 'set -e\nexit 0', 'stop', 'it is'] },
-    "runs sh -c '(script, 2 lines)' stop 'it is'",
+    "runs stop (script, 2 lines) 'it is'",
   ],
   [
     'command.done',

@@ -42,7 +42,18 @@ test('Markdown shows foreign text only as code', async () => {
   const nodes = flat(await parse(text, {}))
   const types = new Set(nodes.map(({ type }) => type))
   expect([...types].toSorted()).toEqual(
-    ['code', 'heading', 'inlineCode', 'list', 'listItem', 'paragraph', 'root', 'strong', 'text'].toSorted(),
+    [
+      'code',
+      'heading',
+      'inlineCode',
+      'list',
+      'listItem',
+      'paragraph',
+      'root',
+      'strong',
+      'text',
+      'thematicBreak',
+    ].toSorted(),
   )
   const prose = nodes.filter(({ type }) => type === 'text').map(({ value = '' }) => value)
   expect(

@@ -53,7 +53,7 @@ function blockHtml(block: Block, blobUrl?: BlobUrl): Content {
         )}
       </dl>`
     case 'quote':
-      return block.preformatted ? html`<pre>${block.text}</pre>` : html`<p>${block.text}</p>`
+      return block.preformatted ? html`<pre>${block.text}</pre>` : html`<p class="lines">${block.text}</p>`
     case 'table':
       return table(
         block.caption,

@@ -13,7 +13,7 @@ export const entriesOf = (value: Json | undefined): readonly (readonly [string, 
   isJsonMap(value) ? Object.entries(value) : []
 
 /** The command as a shell takes it, or the etcd call with its request. */
-export const commandText = ({ argv = [], call, request }: Call): string =>
+export const commandText = ({ argv = [], call, request }: Pick<Call, 'argv' | 'call' | 'request'>): string =>
   call === undefined
     ? argv
         .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`))
@@ -32,11 +32,10 @@ export const memberText = (member: MemberState | undefined): string =>
         member.host === '' ? 'host not in the inventory' : `on ${member.host}`,
         member.version,
         member.leads ? 'leads' : member.learner ? 'learner' : 'votes',
-        member.healthy
-          ? 'healthy'
-          : member.serves
-            ? `not healthy: ${member.why}`
-            : `does not answer: ${member.why}`,
+        member.healthy ? 'healthy' : `${illness(member)}: ${member.why}`,
       ]
         .filter((part) => part !== '')
         .join(', ')
+
+const illness = ({ serves, unknown }: MemberState): string =>
+  unknown ? 'state not known' : serves ? 'not healthy' : 'does not serve'

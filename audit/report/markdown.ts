@@ -6,15 +6,19 @@ import { oneLine, shortened, visible } from './visible.ts'
 
 /**
  * The report as Markdown. All text from outside this program is code: a span within a line, or a fenced block. So its markup,
- * links and tables have no effect.
+ * links and tables have no effect. The first section is a page for a ticket. Only `full` shows the commands of steps that succeeded.
  */
-export function markdownReport(report: Report, writtenMs: number): string {
+export function markdownReport(report: Report, writtenMs: number, { full = false } = {}): string {
   const parts = [
     `# Report: ${span(titleOf(report))}`,
     `Written at ${moment(writtenMs)} UTC from Quorate’s audit record. All times are UTC.`,
-    ...reportSections(report)
+    ...reportSections(report, { brief: !full })
       .filter(({ drawn }) => !drawn)
-      .flatMap(({ title, blocks }) => [`## ${title}`, ...blocksMarkdown(blocks, 3)]),
+      .flatMap(({ title, blocks }, at) => [
+        at === 1 ? '---' : '',
+        `## ${title}`,
+        ...blocksMarkdown(blocks, 3),
+      ]),
   ]
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`
 }

@@ -1,5 +1,6 @@
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { MemberDifference } from '../../dsl/inventory/cluster-model.ts'
+import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, Output, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
@@ -11,6 +12,8 @@ import type { Verification } from '../record/store.ts'
 export interface Report {
   readonly v: 1
   readonly answer: Answer
+  /** Set if the run found the quorum lost. */
+  readonly recovery?: Recovery | undefined
   /** Failed attempts in their order, but the failure that ended the run comes first. */
   readonly troubles: readonly Trouble[]
   /** The steps in the order they started. */
@@ -197,7 +200,10 @@ export interface MemberState {
   readonly version: string
   readonly learner: boolean
   readonly leads: boolean
+  /** It is known to answer clients. */
   readonly serves: boolean
+  /** It did not answer, so nobody knows whether it serves. */
+  readonly unknown?: boolean
   readonly healthy: boolean
   readonly why: string
 }
@@ -205,13 +211,18 @@ export interface MemberState {
 export interface ClusterState {
   readonly atMs: number
   readonly step: string
+  readonly clusterId?: string
   readonly members: readonly MemberState[]
 }
 
+/** The first and the last look at the cluster. */
 export interface ClusterChange {
   readonly before: ClusterState
   readonly after: ClusterState
   readonly differences: readonly MemberDifference[]
+  /** The numbers of changes to the members before the first look, and after the last. */
+  readonly changesBefore: number
+  readonly changesAfter: number
 }
 
 export interface Unfinished {

@@ -1,4 +1,3 @@
-import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import {
   aside,
@@ -20,17 +19,19 @@ import {
   type Text,
   time,
 } from './content.ts'
+import { hasNewId } from './cluster.ts'
 import { marginSection, timelineSection } from './html-pictures.ts'
 import { compact, entriesOf, memberText } from './lines.ts'
 import type { Report } from './model.ts'
 import { stepSection } from './step-section.ts'
-import { counted, lasted } from './times.ts'
-import { cautionsOf, gapText, outcomeLabel, statuses, verdicts, verificationLabel } from './words.ts'
+import { originOf, summarySection } from './summary-section.ts'
+import { counted } from './times.ts'
+import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
 
-/** The whole report. An auditor's first questions come first. */
-export const reportSections = (report: Report): readonly Section[] =>
+/** The whole report. An auditor's first questions come first. With `brief`, a step that succeeded is one line. */
+export const reportSections = (report: Report, { brief = false } = {}): readonly Section[] =>
   [
-    requestSection(report),
+    summarySection(report),
     failureSection(report),
     cautionSection(report),
     timelineSection(report),
@@ -38,52 +39,28 @@ export const reportSections = (report: Report): readonly Section[] =>
     decisionSection(report),
     guardSection(report),
     clusterSection(report),
-    stepSection(report),
+    requestSection(report),
+    stepSection(report, brief),
     recordSection(report),
   ].filter((section) => section !== undefined)
 
 export const titleOf = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
   `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
 
-function requestSection({ answer, verification }: Report): Section {
-  const { by, runbook, title, workflow, cluster, startedMs, endedMs, outcome, hash, lost, availability } =
-    answer
-  const duration = own(lasted(endedMs - startedMs))
+function requestSection({ answer }: Report): Section {
+  const { by, runbook, cluster, hash, inputs, outputs, plan } = answer
   return {
-    id: 'request',
-    title: 'Request and outcome',
+    id: 'inputs',
+    title: 'Inputs and outputs',
     blocks: [
-      paragraph(
-        [
-          phrase`${by ?? own('An unknown person')} started “${title ?? runbook ?? workflow}”`,
-          cluster && phrase` on ${cluster}`,
-          phrase` at ${time(startedMs)}. `,
-          outcome === 'open'
-            ? phrase`The last event on record came ${duration} later.`
-            : phrase`The run ended after ${duration}.`,
-        ],
-        'lead',
-      ),
-      answer.message !== '' && {
-        kind: 'box',
-        tone: outcomeLabel(outcome).tone,
-        blocks: [message(answer.message)],
-      },
       terms(
-        ['Outcome', label(outcomeLabel(outcome))],
         ['Started by', by],
-        ['Reason given', answer.reason],
         ['Cluster', cluster],
         ['Runbook', runbook],
         ['Definition', hash && code(`sha256:${hash}`)],
-        ['Inputs', pairs(answer.inputs)],
-        ['Outputs', pairs(answer.outputs)],
-        ['Losses', items(lost) || own('none on record')],
-        ['Longest write gap', gapText(answer)],
-        ['Availability', availability && items(availabilityLines(availability))],
-        ['Plan', code(answer.plan)],
-        ['Run ID', code(workflow)],
-        ['Verification', label(verificationLabel(verification))],
+        ['Plan', code(plan)],
+        ['Inputs', pairs(inputs)],
+        ['Outputs', pairs(outputs)],
       ),
     ],
   }
@@ -160,14 +137,15 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
           step && phrase`step ${step}`,
         ]),
       ),
-    text !== undefined && message(text),
+    // A runbook marks bold text with `**`.
+    text !== undefined && message(text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
     list([
-      ...answers.map(({ atMs, decision: decided, accepted, by, door, identity, signer, comment, why }) => [
-        phrase`${by}: ${decided}`,
-        comment && phrase` “${comment}”`,
-        !accepted && phrase`, ${label(statuses.refused)}`,
-        why && phrase`: ${why}`,
-        aside(time(atMs), phrase`through ${door}`, identity, signer && phrase`signed by ${signer}`),
+      ...answers.map((one) => [
+        phrase`${one.by}: ${one.decision}`,
+        one.comment && phrase` “${one.comment}”`,
+        !one.accepted && phrase`, ${label(statuses.refused)}`,
+        one.why && phrase`: ${one.why}`,
+        originOf(one),
       ]),
       ...(unanswered === undefined ? [] : [phrase`Nobody answered: ${unanswered}`]),
       ...(answers.length === 0 && unanswered === undefined ? [own('No answer is on record.')] : []),
@@ -202,21 +180,43 @@ function guardSection({ guards }: Report): Section | undefined {
 
 function clusterSection({ cluster }: Report): Section | undefined {
   if (cluster === undefined) return undefined
-  const { before, after, differences } = cluster
+  const { before, after, differences, changesBefore, changesAfter } = cluster
   const names = [...new Set([...before.members, ...after.members].map(({ name }) => name))]
   return {
     id: 'cluster',
     title: 'Cluster before and after',
     blocks: [
+      changesBefore > 0 &&
+        paragraph(
+          own(
+            `The state before the run is not known: ${counted(changesBefore, 'change')} came before the first look.`,
+          ),
+        ),
+      changesAfter > 0 &&
+        paragraph(
+          own(
+            `The state after the run is not known: ${counted(changesAfter, 'change')} followed the last look.`,
+          ),
+        ),
+      hasNewId(cluster) &&
+        paragraph(
+          phrase`It is a new cluster: its ID is ${code(after.clusterId)}, and was ${code(before.clusterId)}.`,
+        ),
       list(differences.map(({ kind, member, what }) => phrase`${own(kind)} ${member}: ${what.join(', ')}`)) ||
-        paragraph(own('The members did not change.')),
+        paragraph(
+          own(
+            before === after
+              ? 'The run looked only once.'
+              : 'No member is known to differ between the first and the last look.',
+          ),
+        ),
       note(
         phrase`First seen by step ${code(before.step)} at ${time(before.atMs)}, last by step ${code(after.step)} at ${time(after.atMs)}.`,
       ),
       {
         kind: 'table',
         caption: 'Members',
-        columns: [['Member', 'key'], ['Before'], ['After']],
+        columns: [['Member', 'key'], ['First look'], ['Last look']],
         rows: names.map((name) => {
           const [old, now] = [before, after].map(({ members }) =>
             memberText(members.find((member) => member.name === name)),

@@ -8,6 +8,7 @@ import {
   code,
   heading,
   label,
+  list,
   message,
   note,
   own,
@@ -25,8 +26,8 @@ import { clock, counted, grouped, lasted } from './times.ts'
 import { shortened } from './visible.ts'
 import { callLabel, statuses } from './words.ts'
 
-/** Every step with its commands and calls. Those that failed are unfolded. */
-export function stepSection({ steps, stepsLeftOut, counts }: Report): Section {
+/** Every step with its commands and calls. Those that failed are unfolded. With `brief`, the others are one line each. */
+export function stepSection({ steps, stepsLeftOut, counts }: Report, brief: boolean): Section {
   const total = [
     counted(steps.length + stepsLeftOut, 'step'),
     counted(counts.commands, 'command'),
@@ -36,15 +37,25 @@ export function stepSection({ steps, stepsLeftOut, counts }: Report): Section {
   return {
     id: 'steps',
     title: 'Steps, commands and etcd calls',
-    blocks: [note(own(`${total.join(', ')}.`)), ...steps.map(stepBlock), leftOut(stepsLeftOut, 'step')],
+    blocks: [
+      note(own(`${total.join(', ')}.`)),
+      ...(brief ? briefBlocks(steps) : steps.map(stepBlock)),
+      leftOut(stepsLeftOut, 'step'),
+    ],
   }
 }
+
+const briefBlocks = (steps: readonly StepReport[]): Blocks => [
+  note(phrase`${code('quorate audit report RUN --full')} adds the commands of the steps that succeeded.`),
+  list(steps.map((step) => stepBlock(step).summary)),
+  ...steps.filter(({ tries }) => !tries.every(({ status }) => succeeded(status))).map(stepBlock),
+]
 
 const leftOut = (count: number, noun: string): Block | false =>
   count > 0 &&
   note(own(`${counted(count, `more ${noun}`)} can be found in the JSON report and in the bundle.`))
 
-function stepBlock(report: StepReport): Block {
+function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
   const { step, summary, action, effect, undo, gate, status, tries } = report
   const hosts = new Set(tries.flatMap(({ host, calls }) => [host, ...calls.map((call) => call.host)]))
   const facts: readonly Text[] = [
@@ -114,6 +125,9 @@ function tryBlocks(one: Try, isOneOfSeveral: boolean): Blocks {
 const isEmpty = (value: Json | undefined): boolean =>
   value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0)
 
+/** Linux accepts no longer argument: `MAX_ARG_STRLEN` in execve(2). */
+const longestScript = 131_072
+
 /** `isExpected`: the action around the call succeeded, so a failed call was an expected answer. */
 function callBlock(call: Call, isExpected: boolean): Block {
   const { host = '', kind, status, ms, code: exitCode = 0, signal, message: text, stdout, stderr, job } = call
@@ -125,7 +139,7 @@ function callBlock(call: Call, isExpected: boolean): Block {
   ]
   const summary = phrase`${label(callLabel(call, isExpected))} ${code(`${host}${kind === 'etcd' ? ': ' : '$ '}${shortened(line, 160)}`)}${aside(...facts)}`
   const blocks: Blocks = [
-    (whole !== line || line.length > 160) && preformatted(whole, 6000),
+    (whole !== line || line.length > 160) && preformatted(whole, longestScript),
     text !== undefined && message(text),
     ...outputBlocks('stdout', stdout),
     ...outputBlocks('stderr', stderr),

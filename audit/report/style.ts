@@ -25,6 +25,7 @@ pre{white-space:pre-wrap;overflow-wrap:anywhere;background:var(--shade);border:1
 dl{display:grid;grid-template-columns:minmax(7rem,max-content) 1fr;gap:.22rem 1rem;margin:.6rem 0}
 dt,dd{margin:0;min-width:0;overflow-wrap:anywhere}
 dd p:first-child,dd ul:first-child{margin-top:0}
+.lines{white-space:pre-line;max-width:100ch}
 .lead{font-size:1.08rem}
 .good{color:var(--good)}.bad{color:var(--bad)}.warn{color:var(--warn)}
 .state{font-weight:600}

@@ -1,5 +1,5 @@
 import type { RunOutcome } from '../record/event.ts'
-import type { Verification } from '../record/store.ts'
+import type { RunRow, Verification } from '../record/store.ts'
 import { type Markup, html } from './markup.ts'
 import type { Answer, Call, Report, TryStatus } from './model.ts'
 import { counted, lasted, moment } from './times.ts'
@@ -85,6 +85,7 @@ export function cautionsOf({
   answer,
   history,
   troubles,
+  recovery,
 }: Report): readonly string[] {
   return [
     ...bypassed.map(
@@ -101,9 +102,25 @@ export function cautionsOf({
       ({ step, attempt, atMs }) =>
         `${step}: attempt ${attempt} started at ${moment(atMs)} UTC, because the worker of the previous attempt had died or stopped responding.`,
     ),
+    ...(recovery?.source?.whyMore && answer.recovers !== true
+      ? [
+          'The version of Quorate that made this run may have shown the loss as known, in its question and its outputs. The summary has what the events prove.',
+        ]
+      : []),
     ...(answer.runbook === undefined ? ['The beginning of the run is not on record.'] : []),
     ...(answer.outcome !== 'open' && history === undefined
       ? ['Temporal’s own history of the run has not been copied into the record.']
       : []),
   ]
+}
+
+/** Says whether a run is sealed. A change, or a seal that was not checked, comes first. */
+export function sealText({
+  changed,
+  sealed,
+  events,
+}: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean }): string {
+  if (changed === true) return 'CHANGED'
+  if (sealed === 0) return 'not yet'
+  return `${sealed < events ? 'in part' : 'yes'}${changed === undefined ? ', not verified' : ''}`
 }

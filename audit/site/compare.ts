@@ -1,3 +1,4 @@
+import { recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
 import { readReport } from '../report/build.ts'
 import { table } from '../report/document.ts'
 import { textHtml } from '../report/html.ts'
@@ -5,23 +6,25 @@ import { type Content, html } from '../report/markup.ts'
 import type { Report, StepReport } from '../report/model.ts'
 import { pairs } from '../report/sections.ts'
 import { counted, lasted, moment } from '../report/times.ts'
-import { badge, gapText, outcomeLabel, statuses } from '../report/words.ts'
-import type { Store } from '../record/store.ts'
+import { badge, gapText, outcomeLabel, statuses, verificationLabel } from '../report/words.ts'
 import { page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
-import { noSuchRun } from './run.ts'
+import { noSuchRun, type RunPages } from './run.ts'
 
 /** Compares two runs. They come as `a` and `b`, or as `run` twice from the list's form. `find` returns the key of a run. */
 export async function comparePage(
-  store: Store,
+  { store, verify }: RunPages,
   query: Query,
   find: (name: string) => Promise<string | undefined>,
 ): Promise<SiteResponse> {
   const named = [query.text('a'), query.text('b'), ...query.all('run')]
   const [a, b, more] = named.filter((one) => one !== undefined)
   if (a === undefined || b === undefined || more !== undefined) return choose(a, more !== undefined)
-  const read = async (name: string) => readReport(store, (await find(name)) ?? name, { limits })
+  const read = async (name: string) => {
+    const run = (await find(name)) ?? name
+    return readReport(store, run, { limits, verification: await verify(run) })
+  }
   const [one, other] = [await read(a), await read(b)]
   if (one === undefined) return noSuchRun(a)
   if (other === undefined) return noSuchRun(b)
@@ -29,7 +32,7 @@ export async function comparePage(
     table(
       'Request and outcome',
       ['Fact', 'A', 'B'],
-      facts.map((fact) => factRow(fact, one, other)),
+      [...facts, ...recoveryRows(one, other)].map((fact) => factRow(fact, one, other)),
     ),
     html`<h2>Steps</h2>`,
     table(
@@ -66,6 +69,7 @@ const notCompared = (): unknown => undefined
 
 const facts: readonly Fact[] = [
   ['Run', linkTo, notCompared],
+  ['Verification', ({ verification }) => badge(verificationLabel(verification)), notCompared],
   ['Started (UTC)', ({ answer }) => moment(answer.startedMs), notCompared],
   ['Runbook', ({ answer }) => answer.runbook ?? '–'],
   ['Definition', ({ answer }) => answer.hash?.slice(0, 16) ?? '–'],
@@ -82,6 +86,17 @@ const facts: readonly Fact[] = [
   ['Outputs', ({ answer }) => textHtml(pairs(answer.outputs)) ?? '–', ({ answer }) => answer.outputs],
   ['On record', ({ counts }) => counted(counts.events, 'event'), notCompared],
 ]
+
+/** The figures of recoveries, if one of the runs is one. */
+function recoveryRows(one: Report, other: Report): readonly Fact[] {
+  const either = one.recovery ?? other.recovery
+  if (either === undefined) return []
+  return recoveryFacts(either).map(([name], at) => [
+    name,
+    ({ recovery }) => (recovery ? wordingText(recoveryFacts(recovery)[at]?.[1] ?? []) : '–'),
+    notCompared,
+  ])
+}
 
 function factRow([name, show, compare = show]: Fact, one: Report, other: Report): Content {
   const differs = JSON.stringify(compare(one)) !== JSON.stringify(compare(other))

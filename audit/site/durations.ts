@@ -5,22 +5,26 @@ import { type Content, html } from '../report/markup.ts'
 import { ticksOf } from '../report/scale.ts'
 import { counted, lasted, moment } from '../report/times.ts'
 import { badge, outcomeLabel } from '../report/words.ts'
-import type { RunRow, Store } from '../record/store.ts'
+import type { RunRow } from '../record/store.ts'
 import { field, page, runPath } from './frame.ts'
 import { runQuery } from './list.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
+import type { RunPages } from './run.ts'
 
 type EndedRow = RunRow & { readonly ended: RunEnded }
 
 /** The durations of a runbook's runs over time, or a table of all runbooks. */
-export async function durationsPage(store: Store, query: Query): Promise<SiteResponse> {
+export async function durationsPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
   const { after: _after, ...asked } = runQuery(query)
   const { runs, total } = await store.runs({ ...asked, limit: mostRuns })
   const ended = runs
     .filter((run): run is EndedRow => run.ended !== undefined && run.ended.outcome !== 'planned')
     .toReversed()
   const runbook = asked.runbook
+  const examined = await examine(runs.slice(0, mostVerified))
+  const changed = examined.filter((run) => run.changed === true).map(({ workflow }) => workflow)
+  const unverified = runs.length - examined.filter((run) => run.changed !== undefined).length
   return page(runbook === undefined ? 'Durations' : `Durations of ${runbook}`, [
     html`<form class="filter" role="search" aria-label="Filter runs">
       ${field(query, 'runbook', 'Runbook')} ${field(query, 'cluster', 'Cluster')}
@@ -28,6 +32,8 @@ export async function durationsPage(store: Store, query: Query): Promise<SiteRes
       ${field(query, 'until', 'Started on or before', 'date')}
       <div><button>Show</button></div>
     </form>`,
+    changed.length > 0 && html`<p class="bad state">The record was changed: ${changed.join(', ')}.</p>`,
+    unverified > 0 && html`<p class="note">Not verified for this page: ${counted(unverified, 'run')}.</p>`,
     total > runs.length &&
       html`<p class="note">
         Only the newest ${runs.length} of ${counted(total, 'run')} are included. Choose other dates to see
@@ -42,6 +48,8 @@ export async function durationsPage(store: Store, query: Query): Promise<SiteRes
 }
 
 const mostRuns = 200
+/** As many as a page of the list has. */
+const mostVerified = 50
 
 const msOf = ({ ended }: EndedRow): number => Math.max(0, ended.endedMs - ended.startedMs)
 

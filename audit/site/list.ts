@@ -1,14 +1,17 @@
+import { recoveryInShort } from '../../dsl/inventory/recovery.ts'
 import { table } from '../report/document.ts'
 import { type Content, html, type Markup } from '../report/markup.ts'
 import { counted, lasted, moment } from '../report/times.ts'
-import { badge, outcomeLabel, outcomes } from '../report/words.ts'
-import type { RunQuery, RunRow, Store } from '../record/store.ts'
+import { badge, outcomeLabel, outcomes, sealText } from '../report/words.ts'
+import type { ListedRun } from '../report/listed.ts'
+import type { RunQuery } from '../record/store.ts'
 import { field, page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
+import type { RunPages } from './run.ts'
 
 /** The list of runs, newest first. The address contains the filter, so that people can bookmark and share it. */
-export async function listPage(store: Store, query: Query): Promise<SiteResponse> {
+export async function listPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
   const { runs, total, next } = await store.runs({ ...runQuery(query), limit: runsAPage })
   const paged = query.text('after') !== undefined
   const filtered = filters.some((name) => query.text(name) !== undefined)
@@ -22,7 +25,7 @@ export async function listPage(store: Store, query: Query): Promise<SiteResponse
           ${filtered ? 'Change the filter to find other runs.' : 'Nothing has been recorded yet.'}
         </p>`
       : html`<form action="/compare">
-          ${table('Runs, newest first', heads, runs.map(row), 'cards dense')}
+          ${table('Runs, newest first', heads, (await examine(runs)).map(row), 'cards dense')}
           <p>
             <button>Compare two selected runs</button>
           </p>
@@ -84,7 +87,8 @@ function filterForm(query: Query, filtered: boolean): Markup {
   </form>`
 }
 
-function row({ run, workflow, beganMs, began, ended, events, sealed, hold }: RunRow): Content {
+function row(listed: ListedRun): Content {
+  const { run, workflow, beganMs, began, ended, hold, changed, recovery } = listed
   const title = began?.title ?? began?.runbook ?? workflow
   return html`<tr>
     <td><input type="checkbox" name="run" value="${run}" aria-label="Compare ${title}, ${workflow}" /></td>
@@ -92,6 +96,7 @@ function row({ run, workflow, beganMs, began, ended, events, sealed, hold }: Run
     <th scope="row">
       <a href="${runPath(run)}">${title}</a>
       <div class="under mono">${workflow}</div>
+      ${recovery && html`<div class="under">${recoveryInShort(recovery)}</div>`}
     </th>
     <td class="name" data-of="Cluster:">${began?.cluster ?? '–'}</td>
     <td class="name" data-of="By:">${began?.by ?? '–'}</td>
@@ -99,8 +104,8 @@ function row({ run, workflow, beganMs, began, ended, events, sealed, hold }: Run
     <td class="w" data-of="Duration:">
       ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}
     </td>
-    <td data-of="Sealed:">
-      ${sealed === 0 ? 'no' : sealed < events ? 'partly' : 'yes'}${hold === undefined ? '' : `, held: ${hold}`}
+    <td data-of="Sealed:" class="${changed === true ? 'bad state' : ''}">
+      ${sealText(listed)}${hold === undefined ? '' : `, held: ${hold}`}
     </td>
   </tr>`
 }

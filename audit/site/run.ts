@@ -6,11 +6,13 @@ import { everything, readReport, readable } from '../report/build.ts'
 import { table } from '../report/document.ts'
 import { htmlReport, reportBody } from '../report/html.ts'
 import { jsonReport } from '../report/json.ts'
+import { type ListedRun, mostVerifiedAtOnce } from '../report/listed.ts'
 import { markdownReport } from '../report/markdown.ts'
 import { html } from '../report/markup.ts'
 import type { Report } from '../report/model.ts'
 import { titleOf } from '../report/sections.ts'
 import { counted, moment } from '../report/times.ts'
+import { badge, verificationLabel } from '../report/words.ts'
 import type { RunRow, Store, Verification } from '../record/store.ts'
 import { errorPage, page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
@@ -21,12 +23,11 @@ export interface RunPages {
   /** The Temporal UI, if known. */
   readonly ui: UiNamespace | undefined
   readonly verify: (run: string) => Promise<Verification>
+  readonly examine: (rows: readonly RunRow[]) => Promise<readonly ListedRun[]>
 }
 
 /** The limits of the page. The report as a file has more, and the JSON has everything. */
 const pageLimits = { steps: 150, calls: 600 }
-/** Verifying more events would delay the page too much. */
-const maxVerifiedAtOnce = 20_000
 
 /** The report on a run, with links to download it. */
 export async function runPage(
@@ -34,7 +35,7 @@ export async function runPage(
   { run, events }: Pick<RunRow, 'run' | 'events'>,
   query: Query,
 ): Promise<SiteResponse> {
-  const verifiesNow = events <= maxVerifiedAtOnce || query.text('verify') !== undefined
+  const verifiesNow = events <= mostVerifiedAtOnce || query.text('verify') !== undefined
   const verification = verifiesNow ? await verify(run) : undefined
   const report = await readReport(store, run, { verification, limits: pageLimits })
   if (report === undefined) return noSuchRun(run)
@@ -87,7 +88,13 @@ export async function bundleFile(store: Store, run: string): Promise<SiteRespons
 }
 
 /** The run's events, one per line, a few hundred per page. */
-export async function eventsPage(store: Store, run: string, query: Query): Promise<SiteResponse> {
+export async function eventsPage(
+  { store, verify }: RunPages,
+  row: Pick<RunRow, 'run' | 'events'>,
+  query: Query,
+): Promise<SiteResponse> {
+  const { run } = row
+  const verification = row.events <= mostVerifiedAtOnce ? await verify(run) : undefined
   const after = Math.max(0, Math.trunc(Number(query.text('after') ?? 0)) || 0)
   const path = runPath(run, '/events')
   const shown: AuditEvent[] = []
@@ -99,7 +106,7 @@ export async function eventsPage(store: Store, run: string, query: Query): Promi
   const events = shown.slice(0, eventsPerPage)
   const last = events.at(-1)
   return page(`Events of ${last?.workflow ?? run}`, [
-    html`<p><a href="${runPath(run)}">Report on this run</a></p>`,
+    html`<p><a href="${runPath(run)}">Report on this run</a> · ${badge(verificationLabel(verification))}</p>`,
     table(
       last === undefined ? 'No more events' : `Events ${events[0]?.seq ?? 0} to ${last.seq}`,
       ['No.', 'Time (UTC)', 'Name', 'Description'],

@@ -8,7 +8,7 @@ export interface Served {
   /** The address for browsers. */
   readonly url: string
   /** Also ends requests under way. */
-  close(): Promise<void>
+  readonly close: () => Promise<void>
 }
 
 /**

@@ -5,6 +5,8 @@ import type { Archive } from '../record/archive.ts'
 import { type RunRow, type Store, StoreError } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
+import { examineRuns } from '../report/listed.ts'
+import { sha256 } from '../record/chain.ts'
 import { comparePage } from './compare.ts'
 import { durationsPage } from './durations.ts'
 import { errorPage } from './frame.ts'
@@ -27,7 +29,12 @@ export interface SiteOptions {
 /** A read-only website for the record. Each request reads the current state. */
 export function createSite(store: Archive, options: SiteOptions = {}): RequestListener {
   const { ui, names = [], verify, log = () => {} } = options
-  const pages: RunPages = { store, ui, verify: (run) => verifyRun(store, run, verify) }
+  const pages: RunPages = {
+    store,
+    ui,
+    verify: (run) => verifyRun(store, run, verify),
+    examine: (rows) => examineRuns(store, rows, verify),
+  }
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     try {
       await send(response, await answerTo(request, pages, names))
@@ -62,15 +69,15 @@ async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<Si
   const { store } = pages
   const [section, name, part, ...more] = path
   if (more.length > 0) return notFound
-  if (section === undefined) return listPage(store, query)
+  if (section === undefined) return listPage(pages, query)
   if (section === 'blobs' && name !== undefined && part === undefined) return blobFile(store, name)
   if (section === 'runs' && name !== undefined) {
     const row = await rowOf(store, name)
     return row === undefined ? noSuchRun(name) : partOf(pages, row, part, query)
   }
   if (name !== undefined) return notFound
-  if (section === 'compare') return comparePage(store, query, async (one) => (await rowOf(store, one))?.run)
-  if (section === 'durations') return durationsPage(store, query)
+  if (section === 'compare') return comparePage(pages, query, async (one) => (await rowOf(store, one))?.run)
+  if (section === 'durations') return durationsPage(pages, query)
   return section === 'favicon.ico' ? { status: 204, type: 'image/x-icon', body: '' } : notFound
 }
 
@@ -85,7 +92,7 @@ async function partOf(
     case undefined:
       return runPage(pages, row, query)
     case 'events':
-      return eventsPage(pages.store, run, query)
+      return eventsPage(pages, row, query)
     case 'bundle':
       return bundleFile(pages.store, run)
     case 'report.html':
@@ -109,6 +116,12 @@ async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
   const content = /^[0-9a-f]{64}$/.test(digest) ? await store.blob(digest) : undefined
   if (content === undefined)
     return errorPage(404, 'Not on record', 'There is no such blob. `audit gc` may have removed it.')
+  if (sha256(content) !== digest)
+    return errorPage(
+      409,
+      'The record was changed',
+      'This blob does not match its digest. Run `quorate audit verify`.',
+    )
   return { type: 'application/octet-stream', body: content, saveAs: digest }
 }
 

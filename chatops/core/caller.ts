@@ -4,6 +4,7 @@ import { whyNotInChat } from '../../dsl/policy/chat-policy.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type Message, plainMessage } from '../message/message.ts'
 import { type ChatEvent, textOf } from './platform.ts'
+import { putRefusalOnRecord } from './refusal-record.ts'
 
 /** An enrolled person and the event they sent. */
 export interface Caller {
@@ -32,11 +33,19 @@ export async function refuse(gateway: Gateway, heard: ChatEvent, why: string): P
   recordRefusal(gateway, heard, why)
   gateway.metrics.refused()
   const account = accountOf(gateway, heard)
-  const enrolled = gateway.store.people.operatorOf(account) !== undefined
+  const operator = gateway.store.people.operatorOf(account)
+  const recorded = putRefusalOnRecord(gateway, heard, { by: operator ?? account, identity: account, why })
   // An account that is not enrolled gets one answer a minute, so that it cannot flood a room.
   const hash = createHash('sha256').update(account).digest('hex').slice(0, 16)
-  const key = enrolled ? `${heard.id}/refused` : `refused/${hash}/${Math.floor(heard.atMs / 60_000)}`
-  await gateway.messenger.post(key, heard.place, plainMessage(`⛔ ${why}`))
+  const key =
+    operator !== undefined ? `${heard.id}/refused` : `refused/${hash}/${Math.floor(heard.atMs / 60_000)}`
+  await gateway.messenger.post(
+    key,
+    heard.place,
+    plainMessage(`⛔ ${why}`),
+    operator === undefined ? 'choice' : 'answer',
+  )
+  await recorded
 }
 
 export function recordRefusal(gateway: Gateway, heard: ChatEvent, why: string): void {

@@ -1,6 +1,6 @@
 import type { Json } from '../../dsl/program/program.ts'
 import type { PlanPin } from '../../workflows/contract/run-api.ts'
-import type { Message } from '../message/message.ts'
+import type { Line, Message } from '../message/message.ts'
 import type { ChatPlace } from './platform.ts'
 
 /** The data that a gateway stores between two events, by kind and key. Kinds and fields are part of the store's format. */
@@ -13,6 +13,8 @@ export interface Collections {
   readonly asking: Question
   /** Runs that are shown in a thread, by run and thread. */
   readonly followed: FollowedRun
+  /** The times at which runs ended whose end was shown, by run. */
+  readonly shown: number
 }
 
 /** A request to run or plan a runbook. */
@@ -54,6 +56,8 @@ export interface Question {
   readonly shownMs: number
   /** The title of the message, which stays when the question is answered. */
   readonly title: string
+  /** What was asked, which stays too. Missing in older stores. */
+  readonly asked?: readonly Line[]
 }
 
 export interface FollowedRun {

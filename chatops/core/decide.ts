@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { withIdentity } from '../../client/connection.ts'
 import { cancelRun, decide } from '../../client/decide.ts'
 import { Rejected } from '../../client/errors.ts'
 import { describeRun, findRun, type RunSnapshot } from '../../client/run.ts'
@@ -43,6 +44,8 @@ export async function decideByCommand(
   if (decision === 'pause' || decision === 'resume') return send(gateway, caller, { run, decision, argument })
   const shown = gateway.questions
     .all()
+    // A question may still wait for its turn to be posted.
+    .filter(({ key }) => gateway.platformStore.posted(key) !== undefined)
     .findLast(({ value }) => value.run === run.id && value.place.room === caller.heard.place.room)
   await answerQuestion(gateway, caller, { run, decision, argument }, shown?.value)
 }
@@ -50,7 +53,7 @@ export async function decideByCommand(
 export async function cancel(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
   const run = await findAllowedRun(gateway, caller, 'decide', named)
   if (run === undefined) return
-  await cancelRun(gateway.connection, run.id)
+  await cancelRun(withIdentity(gateway.connection, `${caller.operator} (${caller.account})`), run.id)
   gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
   await reply(gateway, caller.heard, `${run.id} ends before its next step. Completed steps stay.`)
 }
@@ -112,15 +115,19 @@ function whyNoQuestion({ id, open, status }: RunSnapshot): string {
 
 async function send(gateway: Gateway, caller: Caller, { run, decision, argument }: Decision): Promise<void> {
   const { connection, key, platform, metrics } = gateway
-  const { heard, operator } = caller
+  const { heard, operator, account } = caller
   // The id comes from the event, so a repeated event does not decide twice.
   const updateId = createHash('sha256').update(`${platform.name} ${heard.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
   try {
-    const { message } = await decide(connection, run.id, decision, signed, { sign: key, updateId })
+    const { message } = await decide(withIdentity(connection, account), run.id, decision, signed, {
+      sign: key,
+      updateId,
+    })
     metrics.decided(decision, 'accepted')
     // The question itself shows who clicked, except while more people are needed.
-    if (heard.kind === 'text' || /more (person|people)/.test(message)) await reply(gateway, heard, message)
+    if (heard.kind === 'text' || /more (person|people)/.test(message))
+      await reply(gateway, heard, message.replace(/ What was asked: .*$/s, ''))
   } catch (error) {
     if (!(error instanceof Rejected)) throw error
     metrics.decided(decision, 'refused')

@@ -1,9 +1,11 @@
-import type { RunSnapshot } from '../../client/run.ts'
+import type { RunSnapshot, RunSummary } from '../../client/run.ts'
 import { watchRun } from '../../client/watch-run.ts'
 import type { FollowedRun } from './collections.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
+import { accountsThatDecide } from './mentions.ts'
 import { updateQuestions } from './questions.ts'
+import type { Message } from '../message/message.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
 import { messageOf } from '../../dsl/text/text.ts'
 
@@ -14,18 +16,41 @@ import { messageOf } from '../../dsl/text/text.ts'
 export class Follower {
   readonly #gateway: GatewayParts
   readonly #active = new Map<string, Promise<void>>()
+  readonly #starting = new Set<Promise<unknown>>()
 
   constructor(gateway: GatewayParts) {
     this.#gateway = gateway
   }
 
-  /** Shows a run in a thread until it ends, also across restarts. */
-  follow(followed: FollowedRun): void {
+  /** Shows a run in a thread until it ends, also across restarts. `first` is what its status message says now. */
+  follow(followed: FollowedRun, first?: Message): void {
     const { followedRuns } = this.#gateway
     const key = `${followed.run} ${placeKey(followed.place)}`
     const before = followedRuns.get(key)
     if (before === undefined) followedRuns.put(key, followed)
-    this.#begin(key, before ?? followed)
+    this.#begin(key, before ?? followed, first)
+  }
+
+  /** Follows the run that `start` starts. */
+  async followStarted(start: Promise<string>, followed: Omit<FollowedRun, 'run'>): Promise<void> {
+    const begun = start.then((run) => this.follow({ ...followed, run }))
+    this.#starting.add(begun)
+    await begun.finally(() => this.#starting.delete(begun))
+  }
+
+  /** Resolves when the runs that are being started are followed. */
+  async started(): Promise<void> {
+    await Promise.allSettled(this.#starting)
+  }
+
+  follows(run: string): boolean {
+    return [...this.#active.keys()].some((key) => key.startsWith(`${run} `))
+  }
+
+  /** Notes that the end of a run needs no announcement any more. */
+  shown({ id, endedMs = Date.now() }: RunSummary): void {
+    const { shownRuns, answerWithinMs } = this.#gateway
+    shownRuns.put(id, endedMs, Date.now() + answerWithinMs + 60_000)
   }
 
   /** The id of the run that a thread shows. */
@@ -45,10 +70,10 @@ export class Follower {
     await Promise.all(this.#active.values())
   }
 
-  #begin(key: string, followed: FollowedRun): void {
+  #begin(key: string, followed: FollowedRun, first?: Message): void {
     const { followedRuns, metrics, log, signal } = this.#gateway
     if (this.#active.has(key)) return
-    const work = this.#show(key, followed)
+    const work = this.#show(key, followed, first)
       .catch((error: unknown) => {
         if (signal.aborted) return
         followedRuns.drop(key)
@@ -62,9 +87,13 @@ export class Follower {
     metrics.following(this.#active.size)
   }
 
-  async #show(key: string, { run: id, place, status, account, looks }: FollowedRun): Promise<void> {
+  async #show(
+    key: string,
+    { run: id, place, status, account, looks }: FollowedRun,
+    first: Message | undefined,
+  ): Promise<void> {
     const { connection, messenger, signal, followedRuns, auditUrl } = this.#gateway
-    let shown = ''
+    let shown = JSON.stringify(first)
     let lastStatus: RunSnapshot['status']
     for await (const sight of watchRun(connection, id, { everyMs: LOOK_EVERY_MS, signal })) {
       if (sight.kind === 'unreachable') continue
@@ -72,19 +101,24 @@ export class Follower {
       // After the end no worker may answer for the run. Its last known status is shown then.
       const run =
         sight.run.open || lastStatus === undefined ? sight.run : { ...sight.run, status: lastStatus }
-      const message = runMessage(run, Date.now())
+      const message = runMessage(run)
       const text = JSON.stringify(message)
       // Not awaited, so that the progress does not delay a question.
-      if (text !== shown) messenger.edit(place, status, message).catch(() => undefined)
+      if (text !== shown && run.open && !(looks && Date.now() - run.startedMs < QUICK_LOOK_MS))
+        messenger.edit(place, status, message, 'status').catch(() => undefined)
       shown = text
       await updateQuestions(this.#gateway, run, place)
       if (run.open) continue
-      const end = endMessage(run, auditUrl, account)
-      await messenger.edit(place, status, looks ? end : message)
-      if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end)
+      const mention = account === undefined ? await accountsThatDecide(this.#gateway, run) : [account]
+      const end = endMessage(run, auditUrl, mention)
+      if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, 'news')
+      await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')
+      this.shown(run)
       followedRuns.drop(key)
     }
   }
 }
 
 const LOOK_EVERY_MS = 1_000
+/** The progress of a run that only reads is not worth an edit before this time. */
+const QUICK_LOOK_MS = 10_000

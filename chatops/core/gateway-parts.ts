@@ -1,9 +1,10 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { SigningKey } from '../../client/signing.ts'
 import type { Draft, FollowedRun, PlanOffer, Question } from './collections.ts'
+import type { Message } from '../message/message.ts'
 import type { Messenger } from './messenger.ts'
 import type { Metrics } from './metrics.ts'
-import type { ChatPlace, Platform } from './platform.ts'
+import type { ChatPlace, Platform, Rate } from './platform.ts'
 import type { GatewayFiles } from './gateway-files.ts'
 import type { ChatStore, Collection, PlatformStore } from './store.ts'
 
@@ -23,6 +24,12 @@ export interface GatewayOptions {
   readonly answerWithinMs: number
   /** The address of `quorate audit serve`, for links to reports. */
   readonly auditUrl?: string
+  /** The time until the first reminder of a question. */
+  readonly remindAfterMs: number
+  /** Replaces the rate of the platform. */
+  readonly rate?: Rate | undefined
+  /** Shows the runs that were started elsewhere, in the first room. */
+  readonly announces: boolean
 }
 
 /** Everything that the follower of runs needs. */
@@ -32,6 +39,7 @@ export interface GatewayParts extends GatewayOptions {
   readonly offers: Collection<PlanOffer>
   readonly questions: Collection<Question>
   readonly followedRuns: Collection<FollowedRun>
+  readonly shownRuns: Collection<number>
   readonly messenger: Messenger
   /** Aborts when the gateway stops. */
   readonly signal: AbortSignal
@@ -41,7 +49,9 @@ export interface GatewayParts extends GatewayOptions {
 export interface Gateway extends GatewayParts {
   readonly follower: {
     /** Shows a run in a thread until it ends, also across restarts. */
-    follow(followed: FollowedRun): void
+    follow(followed: FollowedRun, first?: Message): void
+    /** Follows the run that `start` starts. */
+    followStarted(start: Promise<string>, followed: Omit<FollowedRun, 'run'>): Promise<void>
     /** The id of the run that a thread shows. */
     runIn(place: ChatPlace): string | undefined
   }

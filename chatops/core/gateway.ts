@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { announceRuns } from './announce.ts'
 import { Follower } from './follow.ts'
 import type { Gateway, GatewayOptions, GatewayParts } from './gateway-parts.ts'
 import { handleEvent } from './handle-event.ts'
@@ -14,7 +15,7 @@ import { messageOf } from '../../dsl/text/text.ts'
  * second effect. Throws `Misconfigured`.
  */
 export async function runGateway(options: GatewayOptions, stop: AbortSignal): Promise<void> {
-  const { platform, metrics, log, ready } = options
+  const { platform, metrics, log, ready, rate, announces } = options
   const ending = new AbortController()
   const signal = AbortSignal.any([stop, ending.signal])
   // Every pending request listens to it.
@@ -27,7 +28,8 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
     offers: platformStore.kept('offer'),
     questions: platformStore.kept('asking'),
     followedRuns: platformStore.kept('followed'),
-    messenger: new Messenger({ platform, platformStore, metrics, log, signal, changeEveryMs: 3_000 }),
+    shownRuns: platformStore.kept('shown'),
+    messenger: new Messenger({ platform, platformStore, metrics, log, signal, rate, changeEveryMs: 3_000 }),
     signal,
   }
   const follower = new Follower(parts)
@@ -46,10 +48,13 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
       platformStore.done(heard.id)
     })
   let isReady = false
+  let announcing: Promise<void> | undefined
   const handlers: PlatformHandlers = {
     listening() {
-      if (!isReady) ready()
+      if (isReady) return
       isReady = true
+      ready()
+      if (announces) announcing = announceRuns(parts, follower)
     },
     hear: async (heard, cursor) => platformStore.keep(heard, cursor).forEach(enqueue),
     check: (draft, values) => checkForm(gateway, draft, values),
@@ -61,7 +66,7 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
   } finally {
     ending.abort()
     // Planning can take minutes. The next process plans again.
-    const finished = Promise.all([queues.finished(), follower.finished()])
+    const finished = Promise.all([queues.finished(), follower.finished(), announcing])
     await Promise.race([finished, sleep(STOP_WITHIN_MS, undefined, { ref: false })])
   }
 }

@@ -19,6 +19,8 @@ test.each(['cancel', 'no'])(
     const said: string[] = []
     const platform: Platform = {
       name: 'matrix',
+      rate: { burst: 1000, everyMs: 1 },
+      rooms: async () => [],
       listen: async () => undefined,
       post: async ({ message }) => `$${said.push(plainText(message))}`,
       edit: async () => undefined,

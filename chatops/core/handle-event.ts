@@ -4,7 +4,8 @@ import { accountOf, type Caller, refuse, reply } from './caller.ts'
 import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type Command, parse } from '../message/grammar.ts'
-import { help, runs, show, status } from './look.ts'
+import { giveHint } from './hint.ts'
+import { help, runbooks, runs, show, status } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, textOf } from './platform.ts'
 import { answerDraft, findDraft, givesUp, requestRun, submitForm } from './start-run.ts'
@@ -29,14 +30,16 @@ async function handle(gateway: Gateway, heard: ChatEvent): Promise<void> {
   const account = accountOf(gateway, heard)
   const operator = gateway.store.people.operatorOf(account)
   const parsed = heard.kind === 'text' && heard.addressed ? parse(heard.text) : undefined
-  // These two commands are for everybody.
+  // These commands are for everybody.
   if (parsed?.ok) {
     if (parsed.command.kind === 'enrol') return enrol(gateway, heard, parsed.command.code)
     if (parsed.command.kind === 'help') return help(gateway, heard, parsed.command.about)
+    if (parsed.command.kind === 'runbooks') return runbooks(gateway, heard)
   }
+  if (heard.kind === 'text' && heard.direct) return refuse(gateway, heard, ONLY_IN_ROOMS)
   if (operator === undefined) {
     // In a thread people also talk to each other.
-    if (heard.kind === 'text' && !heard.addressed) return
+    if (heard.kind === 'text' && !heard.addressed && !heard.mentioned) return
     return refuse(gateway, heard, NOT_ENROLLED)
   }
   const caller: Caller = { heard, account, operator }
@@ -53,7 +56,7 @@ async function handle(gateway: Gateway, heard: ChatEvent): Promise<void> {
       // Here "cancel" means the request, not a run.
       if (draft !== undefined && (!parsed?.ok || givesUp(heard.text)))
         return answerDraft(gateway, caller, draft, heard.text)
-      if (parsed === undefined) return
+      if (parsed === undefined) return giveHint(gateway, caller, heard)
       if (parsed.ok) return execute(gateway, caller, parsed.command)
       await reply(gateway, heard, parsed.message)
     }
@@ -70,6 +73,9 @@ async function refuseLate(gateway: Gateway, heard: ChatEvent): Promise<void> {
     `I was offline when you said "${textOf(heard)}", ${age} ago. Say it again if you still want it. Nothing was done.`,
   )
 }
+
+const ONLY_IN_ROOMS =
+  'In a direct message I take only "enrol CODE", "help" and "runbooks". Say everything else in the room, where others see it. Nothing was done.'
 
 const NOT_ENROLLED =
   'This account is not enrolled. Ask an administrator for a code (`quorate chatops enrol NAME`), and say "enrol CODE" to me. Nothing was done.'
@@ -92,6 +98,7 @@ async function execute(gateway: Gateway, caller: Caller, command: Command): Prom
     case 'show':
       return show(gateway, caller, command.run)
     case 'help':
+    case 'runbooks':
     case 'enrol':
       // Handled above, for everybody.
       return

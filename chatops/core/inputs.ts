@@ -1,4 +1,5 @@
 import type { InputSpec, Program } from '../../dsl/program/program.ts'
+import { own } from '../../dsl/text/json.ts'
 import type { Inputs } from '../message/grammar.ts'
 import { type Line, linesOf, type Message, text, title } from '../message/message.ts'
 import type { Field } from './platform.ts'
@@ -34,13 +35,17 @@ function defaultText({ default: preset }: InputSpec): string | undefined {
 export function inputMessage(program: Program, name: string, given: Inputs, inventory: Inventory): Message {
   const spec = program.inputs[name]
   const options = spec === undefined ? [] : optionsOf(spec, given, inventory)
+  const free =
+    spec?.type === 'host' ? (own(inventory?.clusters ?? {}, given['cluster'] ?? '')?.spares ?? []) : []
+  const others = options.filter((option) => !free.includes(option))
   // For an input "to" of the type host, "which host?" is clearer than "which to?".
   const wanted = spec !== undefined && ['cluster', 'host', 'member'].includes(spec.type) ? spec.type : name
   return {
     lines: linesOf(
       title(`${program.title}: which ${wanted}?`),
       text({ kind: 'strong', text: name }, spec?.description ? `: ${spec.description}` : ''),
-      options.length > 0 && optionsLine(options),
+      free.length > 0 && optionsLine('Free: ', free),
+      others.length > 0 && optionsLine(free.length > 0 ? 'In use: ' : 'One of ', others),
       text('Answer in this thread, or say "cancel".'),
     ),
   }
@@ -48,10 +53,10 @@ export function inputMessage(program: Program, name: string, given: Inputs, inve
 
 const MOST_OPTIONS = 30
 
-function optionsLine(options: readonly string[]): Line {
+function optionsLine(label: string, options: readonly string[]): Line {
   const names = options
     .slice(0, MOST_OPTIONS)
-    .flatMap((name, at) => [at === 0 ? 'One of ' : ', ', { kind: 'code' as const, text: name }])
+    .flatMap((name, at) => [at === 0 ? label : ', ', { kind: 'code' as const, text: name }])
   return text(...names, options.length > MOST_OPTIONS ? ', …' : '')
 }
 
@@ -65,7 +70,9 @@ function optionsOf(
   if (type === 'enum') return values
   if (type === 'boolean') return ['true', 'false']
   if (type === 'cluster') return Object.keys(clusters)
-  if (type === 'host') return Object.keys(hosts)
+  const { spares, members: placed = {} } = own(clusters, cluster) ?? {}
+  if (type === 'host')
+    return spares === undefined ? Object.keys(hosts) : [...spares, ...Object.values(placed)]
   if (type !== 'member') return []
   // While no cluster is given, the members of all clusters.
   const within = Object.entries(clusters).filter(

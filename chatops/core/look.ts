@@ -1,8 +1,9 @@
-import { phaseWords } from '../../client/phase-words.ts'
+import { stateWords } from '../../client/phase-words.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
 import { clustersInChat } from '../../dsl/policy/chat-policy.ts'
 import { elapsed, momentText } from '../../dsl/text/duration.ts'
 import { suggest } from '../../dsl/text/near.ts'
+import { bySituation } from '../../dsl/program/situations.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, reply } from './caller.ts'
 import { findAllowedRun } from './decide.ts'
@@ -28,8 +29,9 @@ export async function runs(gateway: Gateway, caller: Caller, cluster: string | u
   await reply(gateway, caller.heard, found.length === 0 ? `There are no runs${of}.` : { lines })
 }
 
-function runLine({ id, phase, startedMs, endedMs = Date.now(), by }: RunSummary): Line {
-  const status = phase === undefined ? '' : phaseWords[phase]
+function runLine(run: RunSummary): Line {
+  const { id, startedMs, endedMs = Date.now(), by } = run
+  const status = stateWords(run)
   const who = by === undefined ? '' : `, by ${by}`
   return item(
     { kind: 'code', text: id },
@@ -42,9 +44,10 @@ export async function show(gateway: Gateway, caller: Caller, named: string | und
   const { heard } = caller
   const run = await findAllowedRun(gateway, caller, 'look', named)
   if (run === undefined) return
-  const status = await reply(gateway, heard, runMessage(run, Date.now()), 'status')
+  const message = runMessage(run)
+  const status = await reply(gateway, heard, message, 'status')
   const { room, thread = status } = heard.place
-  gateway.follower.follow({ run: run.id, status, place: { room, thread } })
+  gateway.follower.follow({ run: run.id, status, place: { room, thread } }, message)
 }
 
 /** Shows the status of a cluster with a run of `etcd-inspect`. */
@@ -69,18 +72,26 @@ export async function status(gateway: Gateway, caller: Caller, named: string | u
   })
 }
 
-/** Lists all commands and runbooks, or explains one of them. */
-export async function help(gateway: Gateway, heard: ChatEvent, about: string | undefined): Promise<void> {
-  const programs = await gateway.files.programs()
-  const names = [...programs.keys()].toSorted()
-  await reply(gateway, heard, about === undefined ? commandsMessage(names) : topicMessage(programs, about))
+export async function runbooks(gateway: Gateway, heard: ChatEvent): Promise<void> {
+  const groups = bySituation([...(await gateway.files.programs()).values()])
+  const lines = groups.map(([situation, some]) =>
+    item(`${situation}: `, { kind: 'code', text: some.map(({ name }) => name).join(', ') }),
+  )
+  await reply(gateway, heard, {
+    lines: [title('Runbooks'), ...lines, text('"help RUNBOOK" lists the inputs of one.')],
+  })
 }
 
-function commandsMessage(runbooks: readonly string[]): Message {
+/** Lists all commands, or explains a command or a runbook. */
+export async function help(gateway: Gateway, heard: ChatEvent, about: string | undefined): Promise<void> {
+  const programs = await gateway.files.programs()
+  await reply(gateway, heard, about === undefined ? commandsMessage() : topicMessage(programs, about))
+}
+
+function commandsMessage(): Message {
   return {
     lines: [
       ...Object.values(usages).map(usageLine),
-      text({ kind: 'strong', text: 'Runbooks' }, `: ${runbooks.join(', ')}`),
       text("RUN is a run's id or the last letters of it. In the run's thread it can be left out."),
     ],
   }

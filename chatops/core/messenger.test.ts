@@ -43,6 +43,8 @@ function messengerWith(
   }
   const platform: Platform = {
     name: 'matrix',
+    rate: { burst: 1000, everyMs: 1 },
+    rooms: async () => [],
     listen: async () => undefined,
     post: async ({ message, again }) => {
       send({ text: plainText(message), again })

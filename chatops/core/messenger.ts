@@ -1,7 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '../../dsl/text/text.ts'
 import type { Message } from '../message/message.ts'
 import type { Metrics } from './metrics.ts'
-import type { ChatPlace, Platform } from './platform.ts'
+import { moreUrgent, Pacer, type Ticket, type Urgency } from './pacer.ts'
+import { type ChatPlace, type Platform, type Rate, Unavailable } from './platform.ts'
 import { retryWhileUnavailable } from './retry.ts'
 import type { PlatformStore } from './store.ts'
 
@@ -11,67 +12,110 @@ export interface MessengerOptions {
   readonly metrics: Metrics
   readonly log: (line: string) => void
   readonly signal: AbortSignal
-  /** The shortest time between two edits of a message. */
+  /** The shortest time between two edits of a status. */
   readonly changeEveryMs: number
+  /** Replaces the rate of the platform. */
+  readonly rate?: Rate | undefined
 }
 
-/** Posts and edits messages, and retries while the platform is unavailable. Rejects when the signal aborts. */
+/**
+ * Posts and edits messages within the platform's rate. Retries each request by itself while the platform is unavailable.
+ * Rejects when the signal aborts.
+ */
 export class Messenger {
   readonly #options: MessengerOptions
+  readonly #pacer: Pacer
   readonly #posting = new Map<string, Promise<string>>()
   readonly #edits = new Map<string, Edits>()
+  readonly #choices = new Map<string, Choices>()
 
   constructor(options: MessengerOptions) {
     this.#options = options
+    this.#pacer = new Pacer(options.rate ?? options.platform.rate, options.signal)
   }
 
   /** Posts one message per key, also across restarts, and returns its id. */
-  post(key: string, place: ChatPlace, message: Message): Promise<string> {
+  post(key: string, place: ChatPlace, message: Message, urgency: Urgency = 'answer'): Promise<string> {
     const pending =
-      this.#posting.get(key) ?? this.#postOnce(key, place, message).finally(() => this.#posting.delete(key))
+      this.#posting.get(key) ??
+      this.#postOnce(key, place, message, urgency).finally(() => this.#posting.delete(key))
     this.#posting.set(key, pending)
     return pending
   }
 
-  /** Edits a message. Of several edits in a short time only the last is sent. Resolves when this or a later one is. */
-  edit(place: ChatPlace, id: string, message: Message): Promise<void> {
-    const edits = this.#edits.get(id) ?? { next: undefined, sending: undefined, notBeforeMs: 0 }
-    this.#edits.set(id, edits)
+  /** Edits a message. Of several edits that wait only the last is sent. Resolves when this or a later one is. */
+  edit(place: ChatPlace, id: string, message: Message, urgency: Urgency = 'answer'): Promise<void> {
+    const edits = this.#edits.get(id) ?? { next: undefined, sending: undefined, ticket: { urgency } }
+    remember(this.#edits, id, edits)
+    edits.ticket.urgency = edits.next === undefined ? urgency : moreUrgent(urgency, edits.ticket.urgency)
+    if (urgency !== 'status') edits.ticket.notBeforeMs = 0
     edits.next = message
+    this.#pacer.wake()
     edits.sending ??= this.#send(edits, place, id)
     return edits.sending
   }
 
-  async #postOnce(key: string, place: ChatPlace, message: Message): Promise<string> {
+  /** Makes the choices of a message clickable, in the background. It also completes what an earlier process began. */
+  showChoices(place: ChatPlace, id: string, choices: Message['choices'] = []): void {
+    const { platform, log, signal } = this.#options
+    const words = choices.map(({ word }) => word).join()
+    const before = this.#choices.get(id)
+    if (platform.choiceChanges === undefined || before?.words === words) return
+    if (before !== undefined) before.ticket.dropped = true
+    this.#pacer.wake()
+    const ticket: Ticket = { urgency: 'choice' }
+    const change = async (): Promise<void> => {
+      await before?.changed
+      const changes = await this.#persistently(async () => platform.choiceChanges?.(place, id, choices))
+      for (const { adds, send } of changes ?? []) {
+        ticket.urgency = adds ? 'choice' : 'status'
+        await this.#persistently(() => this.#pacer.send(ticket, send))
+      }
+    }
+    const changed = change().catch((error: unknown) => {
+      if (!signal.aborted) log(`The choices of a message could not be changed: ${messageOf(error)}`)
+    })
+    remember(this.#choices, id, { words, ticket, changed })
+  }
+
+  async #postOnce(key: string, place: ChatPlace, message: Message, urgency: Urgency): Promise<string> {
     const { platform, platformStore, metrics } = this.#options
     const before = platformStore.posted(key)
     if (typeof before === 'object') return before.id
-    platformStore.post(key)
     let again = before === 'begun'
-    const id = await this.#persistently(async () => {
-      const posted = platform.post({ key, place, message, again })
-      // This attempt may reach the platform even when it fails here.
-      again = true
-      return posted
-    })
+    const attempt = async (): Promise<string> => {
+      platformStore.post(key)
+      try {
+        return await platform.post({ key, place, message, again })
+      } catch (error) {
+        // The attempt may have reached the platform, unless its rate limit refused it.
+        again ||= !(error instanceof Unavailable) || error.retryAfterMs === undefined
+        throw error
+      }
+    }
+    const id = (await this.#persistently(() => this.#pacer.send({ urgency }, attempt))) ?? ''
     platformStore.post(key, id)
     metrics.said('post')
+    if (message.choices === undefined) remember(this.#choices, id, { words: '', ticket: { urgency } })
+    else this.showChoices(place, id, message.choices)
     return id
   }
 
   async #send(edits: Edits, place: ChatPlace, id: string): Promise<void> {
-    const { platform, metrics, signal, changeEveryMs } = this.#options
+    const { platform, metrics, changeEveryMs } = this.#options
+    const attempt = async (): Promise<void> => {
+      const message = edits.next
+      if (message === undefined) return
+      await platform.edit(place, id, message)
+      if (edits.next === message) edits.next = undefined
+      this.showChoices(place, id, message.choices)
+    }
     try {
       while (edits.next !== undefined) {
-        await sleep(Math.max(0, edits.notBeforeMs - Date.now()), undefined, { signal })
-        await this.#persistently(async () => {
-          const message = edits.next
-          if (message === undefined) return
-          await platform.edit(place, id, message)
-          if (edits.next === message) edits.next = undefined
-        })
+        await this.#persistently(() => this.#pacer.send(edits.ticket, attempt))
         metrics.said('edit')
-        edits.notBeforeMs = Date.now() + changeEveryMs
+        const isUrgent = edits.next !== undefined && edits.ticket.urgency !== 'status'
+        edits.ticket.notBeforeMs = isUrgent ? 0 : Date.now() + changeEveryMs
       }
     } finally {
       // At once, because the next edit may come before the caller learns of the end.
@@ -90,5 +134,21 @@ interface Edits {
   /** The newest text, until it is sent. */
   next: Message | undefined
   sending: Promise<void> | undefined
-  notBeforeMs: number
+  readonly ticket: Ticket
+}
+
+/** The choices that a message has, or is getting. */
+interface Choices {
+  readonly words: string
+  readonly ticket: Ticket
+  readonly changed?: Promise<void>
+}
+
+const MOST_REMEMBERED = 10_000
+
+/** Stores a value, and forgets the one that was stored longest ago when there are too many. */
+function remember<Value>(values: Map<string, Value>, id: string, value: Value): void {
+  values.delete(id)
+  values.set(id, value)
+  if (values.size > MOST_REMEMBERED) values.delete(values.keys().next().value ?? '')
 }

@@ -1,3 +1,4 @@
+import { withIdentity } from '../../client/connection.ts'
 import { planText, readPlan } from '../../client/plan-file.ts'
 import { planRun } from '../../client/plan-run.ts'
 import { startRun } from '../../client/start-run.ts'
@@ -22,7 +23,8 @@ export async function offerPlan(
   const key = `${heard.id}/plan`
   const id = await messenger.post(key, place, plainMessage(`⏳ Planning ${runbook} …`))
   const before = offers.get(key)
-  if (before !== undefined) return messenger.edit(place, id, before.shown)
+  if (before !== undefined)
+    return before.answered === undefined ? messenger.edit(place, id, before.shown) : undefined
   try {
     const plan = await planRun(connection, { runbook, inputs, by, ...(cluster !== undefined && { cluster }) })
     const offered = request.kind === 'run' && plan.verdict.kind === 'ready'
@@ -67,25 +69,40 @@ export async function answerOffer(
     const why = `Only ${request.by}, who requested this plan, can answer it. Nothing was started.`
     return refuse(gateway, heard, why)
   }
+  // The last line asks for the answer.
+  const withAnswer = (said: string) => ({ lines: [...offer.shown.lines.slice(0, -1), text(said)] })
   if (!yes) {
     offers.put(key, { ...offer, answered }, untilMs)
-    // The last line asks for the answer.
-    const lines = [...offer.shown.lines.slice(0, -1), text(`Not started: ${operator} said no.`)]
-    return messenger.edit(request.place, posted.id, { lines })
+    return messenger.edit(request.place, posted.id, withAnswer(`Not started: ${operator} said no.`))
   }
   const program = (await gateway.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
   if (!(await checkAllowed(gateway, caller, 'run', clusters))) return
   offers.put(key, { ...offer, answered }, untilMs)
-  await startAndFollow(gateway, { request, key, status: posted.id, inputs: offer.given, offer })
+  const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
+  const status = await messenger.post(
+    `${key}/status`,
+    place,
+    plainMessage(`⏳ Starting ${request.runbook} …`),
+  )
+  await startAndFollow(gateway, { request: { ...request, place }, key, status, inputs: offer.given, offer })
+  // Not awaited, so that the person's next command does not wait for it.
+  messenger
+    .edit(request.place, posted.id, withAnswer(`→ ${operator} said yes.`), 'note')
+    .catch(() => undefined)
 }
 
-const findOffer = ({ platformStore, offers }: Gateway, { operator, heard }: Caller): string | undefined =>
-  offers.all().findLast(({ key, value: { wish: request } }) => {
+export const findOffer = (
+  { platformStore, offers }: Gateway,
+  { operator, heard }: Caller,
+): string | undefined =>
+  offers.all().findLast(({ key, value: { wish: request, answered = heard.id } }) => {
     const posted = platformStore.posted(key)
     const thread = request.place.thread ?? (typeof posted === 'object' ? posted.id : undefined)
     const isHere = heard.place.thread === undefined || heard.place.thread === thread
-    return request.by === operator && request.place.room === heard.place.room && isHere
+    return (
+      answered === heard.id && request.by === operator && request.place.room === heard.place.room && isHere
+    )
   })?.key
 
 /** The clusters that a run with these inputs concerns: the one it locks, and all that its inputs name. */
@@ -120,7 +137,7 @@ export async function startAndFollow(
   const { connection, follower, platform } = gateway
   const { runbook, by, reason, place, account } = request
   const { cluster } = inputs
-  const run = await startRun(connection, {
+  const start = startRun(withIdentity(connection, account), {
     runbook,
     inputs,
     by,
@@ -130,8 +147,7 @@ export async function startAndFollow(
     ...(reason !== undefined && { reason }),
     ...(offer !== undefined && { hash: offer.hash, plan: offer.plan }),
   })
-  follower.follow({
-    run,
+  await follower.followStarted(start, {
     status,
     place: { room: place.room, thread: place.thread ?? status },
     account: account.slice(platform.name.length + 1),

@@ -1,9 +1,13 @@
 import { createHash } from 'node:crypto'
-import type { ChoiceWord, Message } from '../message/message.ts'
+import type { Choice, ChoiceWord, Message } from '../message/message.ts'
 
 /** A chat platform as the gateway uses it. The adapter of a platform knows nothing about runs. */
 export interface Platform {
   readonly name: 'matrix' | 'slack'
+  /** The rate at which the platform accepts posts, edits and changes of choices, as it is installed. */
+  readonly rate: Rate
+  /** Returns the ids of the rooms in the settings. Throws as `post`. */
+  rooms(): Promise<readonly string[]>
   /**
    * Passes events to the handlers until the signal aborts, and reconnects as often as needed.
    * `since` is the last cursor that was stored. Without one, only events from now on count.
@@ -17,11 +21,25 @@ export interface Platform {
   post(posting: Posting): Promise<string>
   /** Replaces the text and the choices of a message. Throws as `post`. */
   edit(place: ChatPlace, id: string, message: Message): Promise<void>
+  /** For a platform on which choices are not part of a message: returns the requests that set them. Throws as `post`. */
+  choiceChanges?(place: ChatPlace, id: string, choices: readonly Choice[]): Promise<readonly ChoiceChange[]>
   /**
    * Opens a form for the person who sent an event. Returns false when the platform cannot open one for this event,
    * or can no longer.
    */
   showForm?(heard: ChatEvent, form: Form): Promise<boolean>
+}
+
+/** `burst` requests at once, and then one every `everyMs`. */
+export interface Rate {
+  readonly burst: number
+  readonly everyMs: number
+}
+
+/** One request that adds or removes a choice. */
+export interface ChoiceChange {
+  readonly adds: boolean
+  readonly send: () => Promise<void>
 }
 
 export interface Posting {
@@ -71,10 +89,18 @@ interface HeardBase {
 /** An event from the platform. */
 export type ChatEvent =
   /**
-   * A text that mentions the bot, or any text in a thread that belongs to the bot. The text is without the mention.
-   * Only an `addressed` text, with a mention or a slash command, can be a command. Any other can answer a question.
+   * A text that mentions the bot, any text in a thread that belongs to the bot, or an answer word. Only an `addressed`
+   * text, with a mention or a slash command, can be a command; the mention is removed. Any other can give an input.
    */
-  | (HeardBase & { readonly kind: 'text'; readonly text: string; readonly addressed: boolean })
+  | (HeardBase & {
+      readonly kind: 'text'
+      readonly text: string
+      readonly addressed: boolean
+      /** It names the bot, but not at its beginning. */
+      readonly mentioned?: true
+      /** It is a direct message. */
+      readonly direct?: true
+    })
   /** A click on a choice below one of the bot's messages. */
   | (HeardBase & { readonly kind: 'choice'; readonly message: string; readonly word: ChoiceWord })
   /** A submitted form in which `check` found no errors. */

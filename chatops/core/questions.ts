@@ -3,7 +3,11 @@ import type { RunSnapshot } from '../../client/run.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
-import { answeredMessage, questionMessage, questionTitle } from '../message/question-message.ts'
+import { accountsThatDecide } from './mentions.ts'
+import { plainMessage } from '../message/message.ts'
+import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
+import { elapsed } from '../../dsl/text/duration.ts'
+import { answeredMessage, askedLines, questionMessage, questionTitle } from '../message/question-message.ts'
 
 /** Shows the question that a run asks now, and closes its earlier questions. */
 export async function updateQuestions(
@@ -16,21 +20,48 @@ export async function updateQuestions(
   if (status === undefined && open) return
   const ask = open ? status?.view.waiting?.ask : undefined
   await closeOthers(gateway, id, ask, place)
-  if (ask !== undefined) await showQuestion(gateway, run, place)
+  if (ask === undefined) return
+  await showQuestion(gateway, run, place)
+  await remind(gateway, run, place)
+}
+
+const keyOf = ({ id, status }: RunSnapshot, place: ChatPlace): string =>
+  `${id}/ask/${status?.view.waiting?.ask ?? 0}/${placeKey(place)}`
+
+/** Mentions the people who may answer again, at the times at which the channels of the workers are reminded. */
+async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace): Promise<void> {
+  const { messenger, platformStore, questions, remindAfterMs } = gateway
+  const key = keyOf(run, place)
+  const { shownMs = Date.now(), title = '' } = questions.get(key) ?? {}
+  let [due, waitedMs] = [0, 0]
+  while (shownMs + waitedMs + reminderPauseMs(remindAfterMs, due + 1) <= Date.now())
+    waitedMs += reminderPauseMs(remindAfterMs, ++due)
+  if (due === 0 || typeof platformStore.posted(`${key}/${due}`) === 'object') return
+  const message = plainMessage(`Still waiting after ${elapsed(waitedMs)}: ${title}`)
+  await messenger.post(
+    `${key}/${due}`,
+    place,
+    { ...message, mention: await accountsThatDecide(gateway, run) },
+    'news',
+  )
 }
 
 /** Posts the question that a run asks. An `occasion` posts it once more. */
 export async function showQuestion(
-  { platformStore, questions, messenger }: GatewayParts,
-  { id, status }: RunSnapshot,
+  gateway: GatewayParts,
+  run: RunSnapshot,
   place: ChatPlace,
   occasion = '',
 ): Promise<void> {
+  const { platformStore, questions, messenger } = gateway
+  const { id, status } = run
   const waiting = status?.view.waiting
   if (status === undefined || waiting === undefined) return
   const { ask = 0, failure } = waiting
-  const key = `${id}/ask/${ask}/${placeKey(place)}${occasion}`
-  if (typeof platformStore.posted(key) === 'object') return
+  const key = `${keyOf(run, place)}${occasion}`
+  const message = questionMessage(waiting, id)
+  const posted = platformStore.posted(key)
+  if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices)
   // Stored before it is posted, so that it can be answered even if the gateway is killed in between.
   questions.put(key, {
     run: id,
@@ -40,11 +71,14 @@ export async function showQuestion(
     place,
     shownMs: Date.now(),
     title: questionTitle(waiting),
+    asked: askedLines(waiting),
   })
-  await messenger.post(key, place, questionMessage(waiting, id))
+  if (occasion !== '') await messenger.post(key, place, message)
+  else
+    await messenger.post(key, place, { ...message, mention: await accountsThatDecide(gateway, run) }, 'news')
 }
 
-/** Replaces the questions that the run does not ask any more by the decisions that answered them. */
+/** Adds their answers to the questions that the run does not ask any more. */
 async function closeOthers(
   { platformStore, questions, messenger, connection }: GatewayParts,
   run: string,
@@ -56,15 +90,20 @@ async function closeOthers(
     .filter(({ value }) => value.run === run && value.ask !== current && isSamePlace(value.place, place))
   if (closed.length === 0) return
   const evidence = await readEvidence(connection, run)
-  const decisions = (evidence?.entries ?? []).filter(
+  const decisions = evidence?.entries.filter(
     (entry): entry is DecisionEntry & typeof entry =>
       entry.kind === 'decision' && entry.outcome === 'accepted',
   )
   for (const { key, value } of closed) {
     const message = platformStore.posted(key)
-    const answers = decisions.filter(({ ask }) => ask === value.ask)
+    const answers = decisions?.filter(({ ask }) => ask === value.ask)
     if (typeof message === 'object')
-      await messenger.edit(value.place, message.id, answeredMessage(value.title, answers))
+      await messenger.edit(
+        value.place,
+        message.id,
+        answeredMessage(value.title, value.asked ?? [], answers),
+        'news',
+      )
     questions.drop(key)
   }
 }

@@ -178,7 +178,10 @@ export class Collection<Value> {
   }
 
   get(key: string): Value | undefined {
-    return this.all().find((entry) => entry.key === key)?.value
+    const sql =
+      'select json from kept where platform = ? and kind = ? and key = ? and coalesce(until, 9e15) >= ?'
+    const [json] = texts(this.#database, sql, ...this.#scope, key, Date.now())
+    return json === undefined ? undefined : parseStored<Value>(json)
   }
 
   /** Oldest first. */

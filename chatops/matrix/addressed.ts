@@ -11,7 +11,8 @@ export interface Self {
 
 /**
  * Returns the text of a message without the quoted original of a reply and without the mention of the bot. The message
- * is `addressed` to the bot if it begins with a mention: a pill, the bot's id, its name with ":" or ",", or `!quorate`.
+ * is `addressed` to the bot if it begins with a mention: a pill, the bot's id, its name after "@" or before ":" or ",", or
+ * `!quorate`.
  */
 export function readText(
   self: Self,
@@ -35,19 +36,32 @@ const withoutQuote = (body: string): string =>
 
 function mentionPatterns(self: Self, message: MessageText): readonly RegExp[] {
   const names = [self.name, pillText(self, message)].filter((name) => name !== undefined && name !== '')
-  const isMentioned = message['m.mentions'].user_ids.includes(self.id)
+  const isListed = message['m.mentions'].user_ids.includes(self.id)
   return [
-    /^!quorate(?=\s|$)[:,]?/i,
+    /^!quorate(?:[:,]|(?=\s|$))/i,
     // Some clients write a pill as a Markdown link.
     new RegExp(
       `^\\[[^\\]]*\\]\\(https://matrix\\.to/#/(?:${literal(self.id)}|${literal(encodeURIComponent(self.id))})\\)[:,]?`,
     ),
     new RegExp(`^${literal(self.id)}(?:[:,]|(?=\\s|$))`),
+    ...typedNames(self).map((name) => new RegExp(`^@${literal(name)}(?:[:,](?!\\S*\\.)|(?=\\s|$))`, 'i')),
     ...names.map(
-      (name = '') => new RegExp(`^@?${literal(name)}(?:[:,]${isMentioned ? '|(?=\\s|$)' : ''})`, 'i'),
+      (name = '') => new RegExp(`^@?${literal(name)}(?:[:,]${isListed ? '|(?=\\s|$)' : ''})`, 'i'),
     ),
   ]
 }
+
+/** The names that people type without choosing a pill. */
+const typedNames = ({ id, name }: Self): readonly string[] => [
+  'quorate',
+  id.slice(1, id.indexOf(':')),
+  ...(name ? [name] : []),
+]
+
+/** True if a message names the bot anywhere, or is a reply to it. */
+export const isMentioned = (self: Self, message: MessageText, text: string): boolean =>
+  message['m.mentions'].user_ids.includes(self.id) ||
+  typedNames(self).some((name) => new RegExp(`(?<!\\w)@${literal(name)}(?![\\w-])`, 'i').test(text))
 
 /** The label of a pill for the bot at the beginning of the formatted text. */
 function pillText({ id }: Self, { formatted_body: html }: MessageText): string | undefined {

@@ -8,6 +8,8 @@ export interface Sync {
   readonly rooms: readonly RoomEvents[]
   /** Rooms that the bot left or was removed from. */
   readonly left: readonly string[]
+  /** Invitations to direct chats, with the accounts that sent them. */
+  readonly invited: readonly { readonly room: string; readonly by: string }[]
 }
 
 export interface RoomEvents {
@@ -52,19 +54,21 @@ export class MatrixClient {
     return (await this.#ask(z.object({ joined_rooms: z.array(z.string()) }), request)).joined_rooms
   }
 
+  async memberCount(room: string): Promise<number> {
+    const request = { path: path`/v3/rooms/${room}/joined_members`, doing: `list the members of ${room}` }
+    return Object.keys(
+      (await this.#ask(z.object({ joined: z.record(z.string(), z.unknown()) }), request)).joined,
+    ).length
+  }
+
   async join(room: string): Promise<void> {
     const request = { path: path`/v3/join/${room}`, body: {}, doing: `join ${room}` }
     await this.#ask(z.object({}), { ...request, method: 'POST' })
   }
 
-  /** Returns the events since the cursor in these rooms. Waits up to `waitMs` for the first one. */
-  async sync(
-    rooms: readonly string[],
-    since: string | undefined,
-    waitMs: number,
-    signal: AbortSignal,
-  ): Promise<Sync> {
-    const filter = JSON.stringify(syncFilter(rooms, since === undefined))
+  /** Returns the events since the cursor in all rooms of the account. Waits up to `waitMs` for the first one. */
+  async sync(since: string | undefined, waitMs: number, signal: AbortSignal): Promise<Sync> {
+    const filter = JSON.stringify(syncFilter(since === undefined))
     const query = { since, timeout: waitMs, filter, set_presence: 'offline' }
     const timeoutMs = waitMs + ANSWER_WITHIN_MS
     return syncOf(
@@ -162,9 +166,21 @@ const timelineSchema = z.object({
   limited: z.boolean().default(false),
   prev_batch: z.string().optional(),
 })
+const invitationSchema = z.object({
+  sender: z.string(),
+  content: z.object({ is_direct: z.boolean().catch(false) }),
+})
 const roomsSchema = z.object({
   join: z.record(z.string(), z.object({ timeline: timelineSchema.prefault({}) })).default({}),
   leave: z.record(z.string(), z.unknown()).default({}),
+  invite: z
+    .record(
+      z.string(),
+      z.object({
+        invite_state: z.object({ events: z.array(invitationSchema).catch([]) }).prefault({ events: [] }),
+      }),
+    )
+    .default({}),
 })
 const syncSchema = z.object({ next_batch: z.string(), rooms: roomsSchema.prefault({}) })
 
@@ -172,11 +188,10 @@ const syncSchema = z.object({ next_batch: z.string(), rooms: roomsSchema.prefaul
  * Synapse caches the answer to a first sync for two minutes, with its old cursor. A filter that is new each time avoids
  * the cache.
  */
-const syncFilter = (rooms: readonly string[], first: boolean) => ({
+const syncFilter = (first: boolean) => ({
   presence: { types: [], ...(first && { not_senders: [`@${randomUUID()}:localhost`] }) },
   account_data: { types: [] },
   room: {
-    rooms,
     timeline: { types: TYPES, limit: PAGE_SIZE },
     state: { types: [] },
     ephemeral: { types: [] },
@@ -184,10 +199,16 @@ const syncFilter = (rooms: readonly string[], first: boolean) => ({
   },
 })
 
-function syncOf({ next_batch: cursor, rooms: { join, leave } }: z.infer<typeof syncSchema>): Sync {
+function syncOf({ next_batch: cursor, rooms: { join, leave, invite } }: z.infer<typeof syncSchema>): Sync {
   const rooms = Object.entries(join).map(([room, { timeline }]): RoomEvents => {
     const { events, limited, prev_batch: gap } = timeline
     return { room, events, ...(limited && gap !== undefined ? { gap } : {}) }
   })
-  return { cursor, rooms, left: Object.keys(leave) }
+  const invited = Object.entries(invite).flatMap(([room, { invite_state: state }]) =>
+    state.events
+      .filter(({ content }) => content.is_direct)
+      .slice(-1)
+      .map(({ sender }) => ({ room, by: sender })),
+  )
+  return { cursor, rooms, left: Object.keys(leave), invited }
 }

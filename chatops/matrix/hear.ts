@@ -1,6 +1,7 @@
 import { createCache } from '../core/cache.ts'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
-import { readText, type Self } from './addressed.ts'
+import { isAnswerWord } from '../message/grammar.ts'
+import { isMentioned, readText, type Self } from './addressed.ts'
 import { wordOf } from './choices.ts'
 import type { MatrixClient } from './client.ts'
 import { latest, type MatrixEvent, threadOf } from './events.ts'
@@ -45,11 +46,43 @@ async function textIn(context: Context, room: string, event: MatrixEvent): Promi
   if (!addressed && isEdit) return undefined
   const original = isEdit ? await context.find(room, relation.event_id ?? '') : event
   const thread = original && (await threadFor(context, room, original))
-  if (!addressed && (thread === undefined || !(await isOwnThread(context, room, thread)))) return undefined
+  const mentioned = !addressed && isMentioned(context.self, message, text)
+  const concernsBot =
+    addressed ||
+    mentioned ||
+    (thread === undefined ? isAnswerWord(text) : await isOwnThread(context, room, thread))
+  if (!concernsBot) return undefined
   const whySender = await whyRefused(context, room, event.sender)
   if (!addressed && whySender !== undefined) return undefined
   const why = isEdit ? refusalReasons.edited : whySender
-  return refusedFor(why, { kind: 'text', ...commonFields(room, thread, event), text, addressed })
+  return refusedFor(why, {
+    kind: 'text',
+    ...commonFields(room, thread, event),
+    text,
+    addressed,
+    ...(mentioned && { mentioned }),
+  })
+}
+
+/** Converts a direct message. It needs no mention. Throws as `Ask`. */
+export async function heardDirectly(
+  context: Context,
+  room: string,
+  event: MatrixEvent,
+): Promise<ChatEvent | undefined> {
+  const { type, sender, content } = event
+  if (sender === context.self.id || type !== 'm.room.message' || content.msgtype !== 'm.text')
+    return undefined
+  if (content['m.relates_to'].rel_type === 'm.replace') return undefined
+  const { text } = readText(context.self, content, content['m.relates_to']['m.in_reply_to'] !== undefined)
+  const why = await whyRefused(context, room, sender)
+  return refusedFor(why, {
+    kind: 'text',
+    ...commonFields(room, undefined, event),
+    text,
+    addressed: true,
+    direct: true,
+  })
 }
 
 async function choiceIn(context: Context, room: string, event: MatrixEvent): Promise<ChatEvent | undefined> {

@@ -126,7 +126,7 @@ function errorOf({ server, token }: Login, { doing }: Request, { status, headers
     )
   if (code === 'M_UNKNOWN_TOKEN' || code === 'M_MISSING_TOKEN')
     return new Misconfigured(
-      `The Matrix server ${server} does not accept the bot's access token: log in to its account again, and set QUORATE_MATRIX_TOKEN to the new token.`,
+      `The Matrix server ${server} does not accept the bot's access token: log in to its account again, and set QUORATE_MATRIX_TOKEN to the new token. Under Matrix Authentication Service a client's token lasts only minutes: use \`mas-cli manage issue-compatibility-token\`.`,
     )
   const why = (typeof reason === 'string' ? reason : code).replaceAll(token, '(token)').replace(/\.$/, '')
   const advice = code === 'M_FORBIDDEN' ? ' Invite it to the room and allow it to write there.' : ''

@@ -3,7 +3,10 @@ import { retryWhileUnavailable } from '../core/retry.ts'
 import type { MatrixClient, RoomEvents, Sync } from './client.ts'
 import type { Encryption } from './encryption.ts'
 import type { MatrixEvent } from './events.ts'
-import { type Context, createContext, heardIn } from './hear.ts'
+import { type Context, createContext, heardDirectly, heardIn } from './hear.ts'
+import { unlessRefused } from './http.ts'
+import { whyForeign } from './trust.ts'
+import { messageOf } from '../../dsl/text/text.ts'
 import type { MatrixSettings } from './settings.ts'
 
 export interface ListenOptions {
@@ -32,10 +35,12 @@ export async function listen(
     let [cursor, storedMs] = [since, 0]
     for (;;) {
       cursor = await persistently(async () => {
-        const sync = await client.sync(rooms, cursor, storedMs === 0 ? 0 : WAIT_MS, signal)
-        assertInRooms(sync)
+        const sync = await client.sync(cursor, storedMs === 0 ? 0 : WAIT_MS, signal)
+        assertInRooms(sync, rooms)
+        for (const invitation of sync.invited) void acceptInvitation(options, context, invitation, signal)
         // Events before the first cursor do not count.
-        const heard = cursor === undefined ? [] : await heardSince(options, context, sync, cursor)
+        const heard =
+          cursor === undefined ? [] : await heardInAll(options, context, { sync, rooms, since: cursor })
         // A cursor without events is stored only once a minute. Reading a minute again costs less than storing each.
         if (heard.length > 0 || Date.now() - storedMs > STORE_EVERY_MS) {
           await handlers.hear(heard, sync.cursor)
@@ -75,7 +80,57 @@ async function enterRooms(
   return { context: createContext(client, self, settings.trust), rooms }
 }
 
-function assertInRooms({ left: [room] }: Sync): void {
+/** Joins a direct chat with an account that may use the bot. Never throws. */
+async function acceptInvitation(
+  { client, encryption, log }: ListenOptions,
+  { self, trust }: Context,
+  { room, by }: Sync['invited'][number],
+  signal: AbortSignal,
+): Promise<void> {
+  if (whyForeign(by, self.id, trust) !== undefined) return
+  try {
+    await retryWhileUnavailable({ signal, log }, async () => {
+      await client.join(room)
+      if (await encryption.isOn(room)) await encryption.explain(room)
+    })
+  } catch (error) {
+    if (!signal.aborted) log(`The direct chat with ${by} was not joined: ${messageOf(error)}`)
+  }
+}
+
+interface News {
+  readonly sync: Sync
+  /** The rooms of the settings. */
+  readonly rooms: readonly string[]
+  readonly since: string
+}
+
+/** Of other rooms than those of the settings only direct chats count: those with one other member. */
+async function heardInAll(
+  options: ListenOptions,
+  context: Context,
+  { sync, rooms, since }: News,
+): Promise<readonly ChatEvent[]> {
+  const all = [
+    ...(await heardSince(
+      options,
+      context,
+      sync.rooms.filter(({ room }) => rooms.includes(room)),
+      since,
+    )),
+  ]
+  for (const { room, events } of sync.rooms.filter((news) => !rooms.includes(news.room))) {
+    if ((await unlessRefused(options.client.memberCount(room))) !== 2) continue
+    for (const event of events)
+      all.push(
+        ...[await unlessRefused(heardDirectly(context, room, event))].filter((heard) => heard !== undefined),
+      )
+  }
+  return all
+}
+
+function assertInRooms({ left }: Sync, rooms: readonly string[]): void {
+  const room = left.find((one) => rooms.includes(one))
   if (room === undefined) return
   throw new Misconfigured(
     `The bot is no longer in ${room}: invite it again, or remove the room from QUORATE_MATRIX_ROOMS.`,
@@ -85,7 +140,7 @@ function assertInRooms({ left: [room] }: Sync): void {
 async function heardSince(
   { client, encryption }: ListenOptions,
   context: Context,
-  { rooms }: Sync,
+  rooms: readonly RoomEvents[],
   since: string,
 ): Promise<readonly ChatEvent[]> {
   const all: ChatEvent[] = []

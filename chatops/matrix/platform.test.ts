@@ -143,6 +143,19 @@ describeHere('Matrix, on a real Synapse', () => {
     expect(await shown(answer)).toMatchObject({ text: 'a step', thread: root })
   })
 
+  test('a direct message is heard without a mention, also the one before the bot has joined', async () => {
+    const bot = await listening()
+    const body = { preset: 'trusted_private_chat', is_direct: true, invite: [stage.bot.userId] }
+    const room = String(
+      (await stage.ask(await stage.person('ada'), 'POST', '/v3/createRoom', body))['room_id'],
+    )
+    await ada?.send('m.room.message', { msgtype: 'm.text', body: 'enrol bcdf' }, room)
+    await until('the direct message', () => bot.heard.length > 0)
+    expect(bot.heard).toMatchObject([
+      { kind: 'text', text: 'enrol bcdf', addressed: true, direct: true, place: { room } },
+    ])
+  })
+
   test('a choice can be clicked until an edit removes it', async () => {
     const bot = await listening()
     const choices = [
@@ -151,6 +164,11 @@ describeHere('Matrix, on a real Synapse', () => {
     ] as const
     const root = await post('asking', plainMessage('the run'))
     const asked = await post('asked', { ...plainMessage('Go on?'), choices }, root)
+    const setChoices = async (wanted: readonly (typeof choices)[number][]) => {
+      for (const { send } of (await platform().choiceChanges?.({ room: stage.room }, asked, wanted)) ?? [])
+        await send()
+    }
+    await setChoices(choices)
     expect(await shown(asked)).toMatchObject({ choices: expect.arrayContaining(['approve', 'reject']) })
     await ada?.choose(asked, 'approve')
     await ada?.choose(asked, 'yes')
@@ -165,6 +183,7 @@ describeHere('Matrix, on a real Synapse', () => {
     const clicked = bot.heard.length
     // From another process than the one that posted it.
     await platform().edit(place, asked, plainMessage('Approved by ada.'))
+    await setChoices([])
     expect(await shown(asked)).toMatchObject({
       text: 'Approved by ada.',
       choices: [],

@@ -3,7 +3,7 @@ import type { ChatPlace, Platform } from '../core/platform.ts'
 import { MatrixClient } from './client.ts'
 import { Encryption } from './encryption.ts'
 import { listen } from './listen.ts'
-import { createShowChoices } from './reactions.ts'
+import { reactionChanges } from './reactions.ts'
 import { render } from './render.ts'
 import type { MatrixSettings } from './settings.ts'
 
@@ -16,9 +16,14 @@ export function matrixPlatform(
   const encryption = new Encryption(client)
   let known: string | undefined
   const self = async (): Promise<string> => (known ??= (await client.whoami()).userId)
-  const showChoices = createShowChoices(client, self)
   return {
     name: 'matrix',
+    // The default of Synapse's `rc_message`, which counts edits, reactions and redactions too:
+    // https://element-hq.github.io/synapse/latest/usage/configuration/config_documentation.html#rc_message
+    rate: { burst: 10, everyMs: 5_000 },
+    rooms: () => Promise.all(settings.rooms.map((room) => client.roomId(room))),
+    choiceChanges: async ({ room }, id, choices) =>
+      reactionChanges(client, { self: await self(), room, id }, choices),
     listen: (handlers, since, signal) =>
       listen({ settings, client, encryption, log }, handlers, since, signal),
     async post({ key, place, message, again }) {
@@ -30,9 +35,7 @@ export function matrixPlatform(
         'quorate.key': key,
         ...(thread !== undefined && { 'm.relates_to': inThread(thread) }),
       }
-      const id = before ?? (await client.send(room, 'm.room.message', transactionOf(key), content))
-      if (message.choices !== undefined) await showChoices(room, id, message.choices)
-      return id
+      return before ?? client.send(room, 'm.room.message', transactionOf(key), content)
     },
     async edit({ room }, id, message) {
       await encryption.assertOff(room)
@@ -45,7 +48,6 @@ export function matrixPlatform(
         'm.new_content': content,
         'm.relates_to': { rel_type: 'm.replace', event_id: id },
       })
-      await showChoices(room, id, message.choices)
     },
   }
 }

@@ -23,6 +23,7 @@ export type Command =
     }
   /** Yes or no to the last plan. */
   | { readonly kind: 'answer'; readonly yes: boolean }
+  | { readonly kind: 'runbooks' }
   | { readonly kind: 'enrol'; readonly code: string }
   | { readonly kind: 'help'; readonly about?: string | undefined }
 
@@ -48,6 +49,7 @@ export const usages: Readonly<Record<string, Usage>> = {
     usage: 'plan RUNBOOK [on CLUSTER] [NAME=VALUE …]',
     does: 'show what a runbook would do, and change nothing',
   },
+  runbooks: { usage: 'runbooks', does: 'list the runbooks by situation' },
   status: { usage: 'status [CLUSTER]', does: 'show the members, the leader and the problems of a cluster' },
   runs: { usage: 'runs [CLUSTER]', does: 'list current and past runs' },
   show: { usage: 'show [RUN]', does: 'show the status of a run, and follow it here' },
@@ -67,11 +69,17 @@ export const usages: Readonly<Record<string, Usage>> = {
 
 /** Parses a text that was said to the bot. An unknown word or argument is an error, never a guess. Does not throw. */
 export function parse(text: string): Parsed {
-  const words = wordsOf(text)
+  // People copy commands with their marks, or from the terminal.
+  const words = wordsOf(
+    text
+      .trim()
+      .replace(/^`([^`]*)`$/, '$1')
+      .replace(/^quorate\s+/, ''),
+  )
   if (typeof words === 'string') return invalid(words)
   const [first, ...rest] = words
   if (first === undefined) return { ok: true, command: { kind: 'help' } }
-  const typed = first.text.toLowerCase()
+  const typed = first.text.toLowerCase().replace(/(?<=\w)[.,:!?]+$/, '')
   const name = synonyms.get(typed) ?? typed
   switch (name) {
     case 'run':
@@ -87,6 +95,8 @@ export function parse(text: string): Parsed {
     case 'show':
     case 'cancel':
       return parseOne(name, rest, (run) => ({ kind: name, run }))
+    case 'runbooks':
+      return parseOne(name, rest, (about) => (about === undefined ? { kind: name } : { kind: 'help', about }))
     case 'help':
       return parseOne(name, rest, (about) => ({ kind: 'help', about }))
     case 'enrol':
@@ -102,7 +112,18 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ['ok', 'yes'],
   ['enroll', 'enrol'],
   ['?', 'help'],
+  ['inspect', 'status'],
+  ['list', 'runbooks'],
 ])
+
+/** True for a text that is only a word with which people answer the bot. */
+export function isAnswerWord(text: string): boolean {
+  const word = text
+    .trim()
+    .replace(/[.!]+$/, '')
+    .toLowerCase()
+  return word === 'yes' || word === 'no' || isDecision(word)
+}
 
 const isDecision = (name: string): name is DecisionName => decisionNames.some((known) => known === name)
 

@@ -1,4 +1,4 @@
-import { standingOf } from '../../dsl/inventory/cluster-model.ts'
+import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
 import { elapsed } from '../../dsl/text/duration.ts'
 import type { Plan, PlannedStep } from '../../workflows/contract/plan.ts'
 import { type Choice, item, type Line, linesOf, type Message, text, title } from './message.ts'
@@ -75,6 +75,6 @@ function memberLines({ membership }: Plan): readonly Line[] {
   const least = Math.min(lowest.margin, standing.margin)
   return [
     ...differences.map(({ member, what }) => item({ kind: 'strong', text: member }, ` ${what.join(', ')}`)),
-    item(`margin: ${standing.margin} now, ${least} at the lowest, ${standingOf(after).margin} afterwards`),
+    item(`margin: ${standing.margin} now, ${least} at the lowest, ${marginAfter(after)}`),
   ]
 }

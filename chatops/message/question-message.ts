@@ -1,19 +1,17 @@
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { markdownLines } from './markdown.ts'
-import { type Choice, item, linesOf, type Message, text, title } from './message.ts'
+import { type Choice, item, type Line, linesOf, type Message, text, title } from './message.ts'
 import { textLines } from './run-message.ts'
 
 /** A question of a run, with the answers it accepts. */
 export function questionMessage(waiting: Waiting, run: string): Message {
-  const { failure, approval, terms = [], note = '', withheld, offers, anew, takesBack } = waiting
+  const { approval, terms = [], note = '', withheld, offers, anew, takesBack } = waiting
   const typed = approval?.typed
   return {
     lines: linesOf(
       title(questionTitle(waiting)),
-      approval === undefined
-        ? textLines(`${failureTexts[failure.kind]}: ${failure.message}`)
-        : markdownLines(approval.markdown),
+      askedLines(waiting),
       note !== '' && textLines(note),
       terms.map((term) => item(term)),
       offers.includes('retry') && anew !== undefined && item(`retry starts this again: ${anew}`),
@@ -30,20 +28,35 @@ export function questionMessage(waiting: Waiting, run: string): Message {
   }
 }
 
+/** What a question is about. These lines stay when it is answered. */
+export const askedLines = ({ approval, failure }: Waiting): readonly Line[] =>
+  approval === undefined
+    ? textLines(`${failureTexts[failure.kind]}: ${failure.message}`)
+    : markdownLines(approval.markdown)
+
 export function questionTitle({ approval, failure }: Waiting): string {
   if (approval === undefined) return `✖ ${failure.summary} waits for a decision`
   const guard = approval.overrides === undefined ? '' : `OVERRIDE OF THE GUARD "${approval.overrides}": `
   return `✋ ${guard}${failure.summary}`
 }
 
-/** Replaces a question by the decisions that answered it. */
-export function answeredMessage(question: string, decisions: readonly DecisionEntry[]): Message {
-  const answers = decisions.map(({ decision, by, door, comment }) => {
+/** A question with the decisions that answered it. Without `decisions`, nobody could tell them. */
+export function answeredMessage(
+  question: string,
+  asked: readonly Line[],
+  decisions: readonly DecisionEntry[] | undefined,
+): Message {
+  const answers = decisions?.map(({ decision, by, door, comment }) => {
     const client = door.startsWith('chat:') ? '' : ` (${door})`
     return `${decidedTexts[decision] ?? decision} by ${by}${client}${comment === '' ? '' : `: ${comment}`}`
   })
-  const lines = answers.length === 0 ? ['closed without an answer'] : answers
-  return { lines: [title(question), ...lines.map((line) => text(`→ ${line}`))] }
+  const lines =
+    answers === undefined
+      ? ['closed; the report has the answer']
+      : answers.length === 0
+        ? ['closed without an answer']
+        : answers
+  return { lines: [title(question), ...asked, ...lines.map((line) => text(`→ ${line}`))] }
 }
 
 const failureTexts = {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { plainText } from './message.ts'
-import { runMessage } from './run-message.ts'
+import { endMessage, runMessage } from './run-message.ts'
 
 const member = (name: string): MemberStatus => ({
   name,
@@ -16,13 +16,24 @@ const member = (name: string): MemberStatus => ({
   lag: 0,
 })
 
-test('an old state of the members is shown with its age', () => {
-  const run = { id: 'r', runbook: 'r', open: true, startedMs: 0, progress: [] }
-  const sight = { atMs: 1_000, members: [member('etcd-1'), member('etcd-2')] }
-  expect(plainText(runMessage({ ...run, sight }, 2_000))).toContain(
-    'Members: 0 of 2 healthy, no leader (not etcd-1, etcd-2)',
+const run = { id: 'r', runbook: 'r', open: true, phase: 'running', startedMs: 0, progress: [] } as const
+
+test('an old state of the members is shown with its time', () => {
+  const standing = (atMs: number) =>
+    plainText(runMessage({ ...run, sight: { atMs, members: [member('etcd-1'), member('etcd-2')] } }))
+  expect(standing(Date.now())).toContain('Members: 0 of 2 healthy, no leader (not etcd-1, etcd-2)\n')
+  expect(standing(1_000)).toContain('(not etcd-1, etcd-2), as seen at 00:00:01 UTC')
+})
+
+test('an inspection that found problems has no tick, and its advice is in the words of the chat', () => {
+  const outputs = {
+    problems: ['etcd-1 is down.'],
+    next: { command: 'quorate run etcd-replace-member -c demo -i member=etcd-1' },
+  }
+  const ending = { phase: 'done', result: { outputs } } as never
+  const text = plainText(
+    endMessage({ ...run, open: false, phase: 'done', endedMs: 1000, ending }, undefined, []),
   )
-  expect(plainText(runMessage({ ...run, sight }, 13_000))).toContain(
-    'Members: 0 of 2 healthy, no leader, as seen 12.0 s ago (not etcd-1, etcd-2)',
-  )
+  expect(text).toMatch(/^⚠️ r: done after 1.0 s, with 1 problem\n/)
+  expect(text).toContain('next: @quorate run etcd-replace-member on demo member=etcd-1')
 })

@@ -1,48 +1,68 @@
-import { phaseWords } from '../../client/phase-words.ts'
+import { stateWords } from '../../client/phase-words.ts'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import { bytesText, elapsed } from '../../dsl/text/duration.ts'
 import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
+import { besideRecovery, recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
+import { reportPage } from '../../dsl/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/text/json.ts'
 import { shortened } from '../../dsl/text/text.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, type Message, type Span, text, title } from './message.ts'
 
-/** The status of a run, short enough for a message that is edited every few seconds. */
-export function runMessage(run: RunSnapshot, nowMs: number): Message {
-  const { phase = 'starting', startedMs, endedMs = nowMs, by, open, sight } = run
-  const state = `${phaseWords[phase]}, ${elapsed(endedMs - startedMs)}`
+/** The status of a run. It has no running clock, so that it needs an edit only when something has changed. */
+export function runMessage(run: RunSnapshot): Message {
+  const { phase = 'starting', startedMs, endedMs, by, open, sight } = run
+  const time =
+    endedMs === undefined
+      ? `started at ${clock(run.status?.startedMs ?? startedMs)}`
+      : elapsed(endedMs - startedMs)
   return {
     lines: linesOf(
-      title(`${signs[phase]} ${titleOf(run)}: ${state}${by ? `, requested by ${by}` : ''}`),
-      stepLines(run, nowMs),
-      open && sight !== undefined && sight.members.length > 0 && text(standingInOneLine(sight, nowMs)),
-      open && waitLines(run, nowMs),
+      title(
+        `${signs[phase]} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${by}` : ''}`,
+      ),
+      stepLines(run),
+      open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
+      open && waitLines(run),
       text(...linkSpans(run)),
     ),
   }
 }
 
-/** The result of a run, with a link to its report. A run that is not done mentions an account. */
+const clock = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`
+
+/** The worker looks at the members of a watched run all the time, and otherwise only in some steps. */
+const standingText = (sight: NonNullable<RunSnapshot['sight']>): string =>
+  `${standingInOneLine(sight, sight.atMs)}${Date.now() - sight.atMs > 30_000 ? `, as seen at ${clock(sight.atMs)}` : ''}`
+
+/** The result of a run, with a link to its report. A run that is not done mentions accounts. */
 export function endMessage(
   run: RunSnapshot,
   auditUrl: string | undefined,
-  mention: string | undefined,
+  mention: readonly string[],
 ): Message {
-  const { ending, phase = 'failed', startedMs, endedMs = startedMs, availability } = run
-  const isDone = ending?.phase === 'done'
+  const { ending, startedMs, endedMs = startedMs, availability, recovery } = run
+  const outputs = ending?.phase === 'done' ? ending.result.outputs : undefined
+  const { problems } = outputs ?? {}
+  const found = Array.isArray(problems) ? problems.length : 0
+  const sign = outputs === undefined ? '❌' : found > 0 ? '⚠️' : '✅'
+  const verdict = found === 0 ? '' : `, with ${found} ${found === 1 ? 'problem' : 'problems'}`
   return {
     lines: linesOf(
-      title(
-        `${isDone ? '✅' : '❌'} ${titleOf(run)}: ${phaseWords[phase]} after ${elapsed(endedMs - startedMs)}`,
-      ),
-      ending && (ending.phase === 'done' ? outputLines(ending.result.outputs) : textLines(ending.message)),
+      title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
+      ending !== undefined && ending.phase !== 'done' && textLines(ending.message),
+      recovery &&
+        recoveryFacts(recovery).map(([name, wording]) =>
+          item({ kind: 'strong', text: name }, `: ${wordingText(wording)}`),
+        ),
+      outputs && outputLines(recovery ? besideRecovery(outputs) : outputs),
       availability && availabilityLines(availability).map((line) => item(line)),
       text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
     ),
-    ...(isDone || mention === undefined ? {} : { mention: [mention] }),
+    ...(outputs === undefined && mention.length > 0 && { mention }),
   }
 }
 
@@ -83,7 +103,7 @@ const marks: Readonly<Record<StepStatus, string>> = {
 const FINISHED_STEPS_SHOWN = 2
 
 /** The current steps and the last finished ones. The others are only counted. */
-function stepLines({ status, progress: [progress], open }: RunSnapshot, nowMs: number): readonly Line[] {
+function stepLines({ status, progress: [progress], open }: RunSnapshot): readonly Line[] {
   const steps = shownOfRun(status?.view.steps ?? [])
   const current = steps.filter((step) => ['running', 'waiting', 'asking', 'failed'].includes(step.status))
   const pending = steps.filter((step) => step.status === 'pending').length
@@ -92,16 +112,16 @@ function stepLines({ status, progress: [progress], open }: RunSnapshot, nowMs: n
   const working = open ? current.findLast((step) => step.status === 'running') : undefined
   return linesOf(
     earlier > 0 && text(`✔ ${earlier} earlier ${earlier === 1 ? 'step' : 'steps'}`),
-    finished.slice(-FINISHED_STEPS_SHOWN).map((step) => stepLine(step, nowMs)),
-    current.map((step) => stepLine(step, nowMs, step === working ? progress : undefined)),
+    finished.slice(-FINISHED_STEPS_SHOWN).map((step) => stepLine(step)),
+    current.map((step) => stepLine(step, step === working ? progress : undefined)),
     open && pending > 0 && text(`○ ${pending} to go`),
   )
 }
 
-function stepLine(step: StepView, nowMs: number, progress?: ActionProgress): Line {
-  const { status, summary, startedMs, endedMs = nowMs } = step
+function stepLine(step: StepView, progress?: ActionProgress): Line {
+  const { status, summary, startedMs, endedMs } = step
   const notes = [
-    startedMs === undefined ? '' : elapsed(endedMs - startedMs),
+    startedMs === undefined || endedMs === undefined ? '' : elapsed(endedMs - startedMs),
     ...(progress === undefined ? [] : progressNotes(progress)),
   ].filter((note) => note !== '')
   return text(`${marks[status]} ${summary}${notes.length === 0 ? '' : `  (${notes.join(', ')})`}`)
@@ -119,11 +139,12 @@ function progressNotes({
     done === undefined || total <= 0
       ? ''
       : `${Math.min(100, Math.floor((100 * done) / total))} %, ${amount(done)} of ${amount(total)}`
-  return [note, share, attempt > 1 ? `attempt ${attempt}` : '']
+  // The text of a gate counts seconds.
+  return [note.replace(/^holds for .*/, 'holds'), share, attempt > 1 ? `attempt ${attempt}` : '']
 }
 
 /** Why an open run does not proceed, and which guards are overridden. */
-function waitLines({ status, phase }: RunSnapshot, nowMs: number): readonly Line[] {
+function waitLines({ status, phase }: RunSnapshot): readonly Line[] {
   if (status === undefined)
     return phase === 'done' ? [] : [text('No worker answers for this run. It continues when one does.')]
   const { paused, queuedBehind, cancelRequested, view } = status
@@ -131,8 +152,7 @@ function waitLines({ status, phase }: RunSnapshot, nowMs: number): readonly Line
     view.overrides?.map(({ guard, by, summary }) =>
       text(`⚠️ Overridden: the guard "${guard}" at "${summary}", approved by ${by}`),
     ),
-    paused &&
-      text(`Paused by ${paused.by} ${elapsed(nowMs - paused.sinceMs)} ago. Say "resume" to continue.`),
+    paused && text(`Paused by ${paused.by} at ${clock(paused.sinceMs)}. Say "resume" to continue.`),
     queuedBehind &&
       text(
         `Waits for the lock of ${queuedBehind.cluster}, which ${queuedBehind.run} of ${queuedBehind.by} holds.`,
@@ -148,8 +168,7 @@ const linkSpans = ({ id, link }: RunSnapshot): readonly Span[] => [
 
 function reportSpan(run: string, auditUrl: string | undefined): Span {
   if (auditUrl === undefined) return { kind: 'code', text: `quorate audit report ${run}` }
-  const url = `${auditUrl.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
-  return { kind: 'link', text: 'Report', url }
+  return { kind: 'link', text: 'Report', url: reportPage(auditUrl, run) }
 }
 
 const MOST_LINES = 12
@@ -170,11 +189,17 @@ const outputLines = (outputs: Readonly<Record<string, Json>>): readonly Line[] =
     const label: Span = { kind: 'strong', text: name }
     if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return []
     if (Array.isArray(value) && value.every((one) => typeof one === 'string'))
-      return [item(label), { kind: 'block', spans: [value.slice(0, MOST_LINES).join('\n')] }]
+      return [item(label), { kind: 'block', spans: [value.slice(0, MOST_LINES).map(inChat).join('\n')] }]
     // The next step of etcd-inspect. Its other fields are for programs.
     const { command } = recordOf(value)
     if (name === 'next' && typeof command === 'string')
-      return command === '' ? [] : [item(label, ': ', { kind: 'code', text: command })]
+      return command === '' ? [] : [item(label, ': ', { kind: 'code', text: inChat(command) })]
     const written = typeof value === 'string' ? value : JSON.stringify(value)
     return [item(label, ': ', shortened(written, 300))]
   })
+
+/** Rewrites the commands of the terminal in a text as people say them to the bot. */
+const inChat = (written: string): string =>
+  written
+    .replace(/\bquorate run (\S+) (?:-c|--cluster) (\S+)/g, '@quorate run $1 on $2')
+    .replace(/ (?:-i|--input) (?=\w+=)/g, ' ')

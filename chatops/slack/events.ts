@@ -61,13 +61,24 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
   return app
 }
 
-/** Bolt acknowledges events before the listeners have run. This delays it until they have finished without an error. */
+/** Slack waits three seconds for an acknowledgement: https://docs.slack.dev/interactivity/handling-user-interaction. */
+const ACKNOWLEDGE_WITHIN_MS = 2_000
+
+/**
+ * Bolt acknowledges events before the listeners have run. This delays it until they have finished without an error, or
+ * until Slack would give up, as when it is slow to tell who a person is.
+ */
 function acknowledgeLast(app: App): void {
   const processEvent = app.processEvent.bind(app)
   app.processEvent = async (event) => {
     const answers: unknown[] = []
-    await processEvent({ ...event, ack: (answer) => Promise.resolve(void answers.push(answer)) })
-    if (answers.length > 0) await event.ack(answers[0])
+    let early: Promise<void> | undefined
+    const timer = setTimeout(() => void (early = event.ack().catch(() => undefined)), ACKNOWLEDGE_WITHIN_MS)
+    await processEvent({ ...event, ack: (answer) => Promise.resolve(void answers.push(answer)) }).finally(
+      () => clearTimeout(timer),
+    )
+    if (early !== undefined) await early
+    else if (answers.length > 0) await event.ack(answers[0])
   }
 }
 

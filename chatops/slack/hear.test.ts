@@ -77,6 +77,19 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
     expect(await bot.hears('runs')).toMatchObject({ kind: 'text', addressed: true, place: { room: 'C0OPS' } })
   })
 
+  test('a direct message needs no mention', async () => {
+    world.state.rooms.set('D0ADA', { botIsIn: true, messages: [] })
+    world.write(ada, 'enrol bcdf', { channel: 'D0ADA' })
+    expect(await bot.hears('enrol bcdf')).toMatchObject({ kind: 'text', addressed: true, direct: true })
+  })
+
+  test('a command is acknowledged before a slow Slack has told who sent it', async () => {
+    world.answerNext('users.info', { kind: 'slow', ms: 3500 })
+    expect(await world.command(world.user('slow').id, 'runs late')).toBeDefined()
+    expect(bot.heard).not.toContainEqual(expect.objectContaining({ text: 'runs late' }))
+    expect(await bot.hears('runs late')).toMatchObject({ addressed: true })
+  }, 15_000)
+
   test('a click', async () => {
     const place = { room: world.channels.ops }
     const message = await bot.platform.post({ key: 'q2', again: false, message: question, place })

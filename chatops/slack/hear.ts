@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
+import { isAnswerWord } from '../message/grammar.ts'
 import type { Person, Self } from './account.ts'
 
 /** A message, the same in events and in the history: https://docs.slack.dev/reference/events/message. */
@@ -45,10 +46,13 @@ export async function heardIn(
   if (user === undefined || user === context.self.user || message.bot_id !== undefined) return undefined
   if (!writtenByPeople.has(message.subtype ?? 'none')) return undefined
   if ((edited?.ts ?? ts) <= (context.after[channel] ?? '')) return undefined
-  const addressed = mentions(text, context.self)
+  // The id of a direct chat begins with D.
+  const direct = channel.startsWith('D')
+  const addressed = direct || mentions(text, context.self)
   if (!addressed) {
-    if (!context.channels.includes(channel) || edited !== undefined || thread === undefined) return undefined
-    if (!(await context.isOwnThread(channel, thread))) return undefined
+    if (!context.channels.includes(channel) || edited !== undefined) return undefined
+    if (!(thread === undefined ? isAnswerWord(text) : await context.isOwnThread(channel, thread)))
+      return undefined
   }
   const person = await context.person(user)
   if (person.bot || (!addressed && person.refused !== undefined)) return undefined
@@ -59,8 +63,15 @@ export async function heardIn(
     atMs: msOf(edited?.ts ?? ts),
   }
   const why =
-    whyRefused(context, person, channel) ?? (edited === undefined ? undefined : refusalReasons.edited)
-  return refusedFor(why, { kind: 'text', ...common, text: readable(text, context.self), addressed })
+    (direct ? person.refused : whyRefused(context, person, channel)) ??
+    (edited === undefined ? undefined : refusalReasons.edited)
+  return refusedFor(why, {
+    kind: 'text',
+    ...common,
+    text: readable(text, context.self),
+    addressed,
+    ...(direct && { direct }),
+  })
 }
 
 /** The thread of a reply. The first message of a thread counts as sent in the channel. */
@@ -76,7 +87,10 @@ export const whyRefused = ({ channels }: Context, { refused }: Person, channel: 
   refused ?? (channels.includes(channel) ? undefined : 'QUORATE_SLACK_CHANNELS does not name this channel')
 
 export const mentions = (text: string, { user }: Self): boolean =>
-  text.includes(`<@${user}>`) || text.includes(`<@${user}|`)
+  text.includes(`<@${user}>`) || text.includes(`<@${user}|`) || typedMention.test(text)
+
+/** Slack leaves a name as it is if the person does not choose it from the list. */
+const typedMention = /^[@!]\u2060?quorate(?:[:,]|(?=\s|$))/i
 
 /** Converts a timestamp of Slack: seconds with six decimals. Timestamps are also ids, and sort as text. */
 export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
@@ -87,6 +101,7 @@ export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
  */
 export function readable(text: string, self: Self): string {
   return text
+    .replace(typedMention, '')
     .replace(/<([^<>|]*)(?:\|([^<>]*))?>/g, (_, target: string, label: string | undefined) => {
       if (target === `@${self.user}`) return ' '
       if (target.startsWith('#') || target.startsWith('@')) return `${target[0]}${label ?? target.slice(1)}`

@@ -17,6 +17,10 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
   const self = async (): Promise<Self> => (known ??= await findSelf(api))
   return {
     name: 'slack',
+    // One message a second in a channel, with short bursts, and 50 edits a minute:
+    // https://docs.slack.dev/apis/web-api/rate-limits
+    rate: { burst: 5, everyMs: 1_200 },
+    rooms: () => Promise.resolve(settings.channels),
     listen: (handlers, since, signal) => listen({ settings, api, log, self }, handlers, since, signal),
     async post({ key, place, message, again }) {
       const before = again ? await findPosted(api, await self(), place, key) : undefined

@@ -3,6 +3,7 @@ import { actions } from './actions.ts'
 import { auditCommands } from './audit/all.ts'
 import { chatopsCommands } from './chatops/all.ts'
 import { cancel, decisions } from './decisions.ts'
+import { completionCommand } from './completion.ts'
 import { demo } from './demo.ts'
 import { docs } from './docs.ts'
 import { fleet } from './fleet.ts'
@@ -26,7 +27,7 @@ import { test } from './test.ts'
 import { version } from './version.ts'
 import { worker } from './worker.ts'
 
-/** All commands, in the order of `quorate help`. */
+/** All commands, in the order of `quorate help all`. */
 export const commands: readonly Command[] = [
   ...[demo, up, down, worker],
   ...[newCommand, lint, test, runbooks, actions, plan, run, link, runs, show, watch],
@@ -43,6 +44,7 @@ export const commands: readonly Command[] = [
     schema,
     docs,
     version,
+    completionCommand(() => commands),
     helpCommand(() => commands),
   ],
 ]

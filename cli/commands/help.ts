@@ -6,14 +6,16 @@ import { exitCodes } from '../exit-codes.ts'
 export function helpCommand(all: () => readonly Command[]): Command {
   return {
     name: 'help',
-    usage: '[COMMAND]',
+    usage: '[COMMAND | all]',
     summary: 'list all commands, or describe one',
     flags: {},
     positionals: { min: 0, max: 3 },
     run({ positionals, flags, terminal }) {
       const name = positionals.join(' ')
       const text = helpOn(name, all())
-      terminal.out(flags.on('json') ? JSON.stringify(described(name, all()), null, 2) : text)
+      terminal.out(
+        flags.on('json') ? JSON.stringify(described(name === 'all' ? '' : name, all()), null, 2) : text,
+      )
       return Promise.resolve(exitCodes.done)
     },
   }
@@ -21,6 +23,7 @@ export function helpCommand(all: () => readonly Command[]): Command {
 
 function helpOn(name: string, commands: readonly Command[]): string {
   if (name === '') return overview(commands)
+  if (name === 'all') return listed(commands)
   const command = commands.find((one) => one.name === name)
   if (command) return commandHelp(command)
   const family = commands.filter((one) => one.name.startsWith(`${name} `))
@@ -53,14 +56,14 @@ export function commandHelp({ name, usage, summary, details, flags }: Command): 
   return [
     ...usageLines(name, usage),
     '',
-    `${capitalized(summary)}.`,
+    ...fitted(`${capitalized(summary)}.`, ''),
     ...(details === undefined ? [] : ['', ...paragraphs(details).flatMap((text) => fitted(text, ''))]),
     '',
     ...rows.flatMap(([text, help]) => fitted(help, `  ${text.padEnd(width)}  `)),
   ].join('\n')
 }
 
-const helpColumns = 110
+const helpColumns = 80
 
 /** Joins the lines of a paragraph. Indented lines stay separate. */
 const paragraphs = (details: string): readonly string[] =>
@@ -77,18 +80,37 @@ const usageLines = (name: string, usage: string): readonly string[] =>
 
 function listed(commands: readonly Command[]): string {
   const width = Math.max(...commands.map(({ name }) => name.length))
-  return commands.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}`).join('\n')
+  return commands.flatMap(({ name, summary }) => fitted(summary, `  ${name.padEnd(width)}  `)).join('\n')
+}
+
+/** The first words of the commands, by what people want. A test checks that none is missing. */
+const groups: Readonly<Record<string, readonly string[]>> = {
+  'Try it': ['demo', 'up', 'down', 'lab'],
+  Start: ['runbooks', 'plan', 'run', 'fleet', 'link'],
+  Watch: ['runs', 'show', 'watch'],
+  Answer: ['approve', 'reject', 'confirm', 'retry', 'skip', 'rollback', 'abort'],
+  Stop: ['pause', 'resume', 'cancel'],
+  Repeat: ['schedule', 'schedules', 'unschedule'],
+  'Look back': ['audit'],
+  Write: ['new', 'lint', 'test', 'actions', 'schema'],
+  'Set up': ['inventory', 'worker', 'key', 'chatops', 'completion'],
+  Read: ['docs', 'help', 'version'],
 }
 
 function overview(commands: readonly Command[]): string {
+  const wordOf = (word: string): string => (commands.some(({ name }) => name === word) ? word : `${word} …`)
   return [
     'quorate COMMAND: durable runbooks for clusters that must not lose quorum',
     '',
-    listed(commands),
+    ...Object.entries(groups).map(([title, words]) => `  ${title.padEnd(11)}${words.map(wordOf).join(', ')}`),
     '',
-    'Every command has --json and --help. RUN is an ID or a part of one, and may be left out while one run is open.',
-    'Exit codes: 0 done, 1 the run failed, was rolled back, aborted or cancelled, 2 invalid usage or input (nothing was',
-    'started), 3 waiting for a person, 4 Temporal or a worker does not answer, 5 another run holds the cluster’s lock.',
+    'Something is wrong? Begin with: quorate run etcd-inspect --cluster NAME',
+    '',
+    '`quorate help COMMAND` explains one, `quorate help all` each in a line. All have',
+    '--json. RUN is an ID or a part of one, and may be left out while one is open.',
+    'Exit codes: 0 done, 1 failed, rolled back, aborted or cancelled, 2 invalid input',
+    'and nothing started, 3 waiting for a person, 4 Temporal or a worker does not',
+    'answer, 5 another run holds the cluster’s lock.',
   ].join('\n')
 }
 

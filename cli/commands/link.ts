@@ -1,5 +1,6 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { RunSnapshot } from '../../client/run.ts'
+import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { type Command, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
@@ -65,7 +66,13 @@ function lines({ run, start, input }: Links): readonly string[] {
   return [
     ...(run === undefined ? [] : [run, '', 'Start the same run again:']),
     start,
-    ...(input === undefined ? [] : ['', 'Paste this input there:', JSON.stringify(input)]),
+    ...(input === undefined
+      ? []
+      : [
+          '',
+          'Paste this input there, with your name and your reason:',
+          JSON.stringify({ ...input, ...optionsToFillIn }),
+        ]),
   ]
 }
 

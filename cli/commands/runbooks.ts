@@ -2,7 +2,9 @@ import type { InputSpec, Program } from '../../dsl/program/program.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { localRunbooks } from '../files/runbook-files.ts'
-import { valueText } from '../view/plan-view.ts'
+import { valueText } from '../../dsl/program/value-text.ts'
+import { bySituation } from '../../dsl/program/situations.ts'
+import { plainLine } from '../view/terminal.ts'
 import { roomIn, table } from '../view/table.ts'
 
 export const runbooks: Command = {
@@ -29,17 +31,26 @@ export const runbooks: Command = {
     const columns = roomIn(terminal)
     if (flags.on('json')) terminal.out(JSON.stringify(chosen.map(asJson), null, 2))
     else if (name !== undefined) terminal.out(chosen.map((program) => page(program, columns)).join('\n'))
-    else {
-      const rows = programs.map(({ name, effect, title }) => [name, effect, title])
-      terminal.out(table(['RUNBOOK', 'EFFECT', 'DESCRIPTION'], rows, columns))
-    }
+    else terminal.out(listText(programs, columns))
     for (const file of broken) terminal.err(`${file} has problems. List them with: quorate lint ${file}`)
     return exitCodes.done
   },
 }
 
-function asJson({ name, title, description, effect, file, inputs }: Program): object {
-  return { name, title, description, effect, file, inputs }
+/** A table with a heading above the runbooks of each situation. */
+function listText(programs: readonly Program[], columns: number): string {
+  const groups = bySituation(programs)
+  const rows = groups.flatMap(([, some]) => some.map(({ name, effect, title }) => [name, effect, title]))
+  const [head, ...lines] = table(['RUNBOOK', 'EFFECT', 'DESCRIPTION'], rows, columns - 2).split('\n')
+  const below = (count: number) => lines.splice(0, count).map((line) => `  ${line}`)
+  return [
+    `  ${head}`,
+    ...groups.flatMap(([situation, some]) => [plainLine(situation), ...below(some.length)]),
+  ].join('\n')
+}
+
+function asJson({ name, title, situation, description, effect, file, inputs }: Program): object {
+  return { name, title, situation, description, effect, file, inputs }
 }
 
 function page(program: Program, columns: number): string {

@@ -4,7 +4,7 @@ import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { limitOf } from '../flag-values.ts'
 import { roomIn, table } from '../view/table.ts'
-import { phaseWords } from '../../client/phase-words.ts'
+import { stateWords } from '../../client/phase-words.ts'
 
 export const runs: Command = {
   name: 'runs',
@@ -40,9 +40,9 @@ export const runs: Command = {
             : 'There are no runs yet. `quorate runbooks` lists the runbooks.',
         )
       } else {
-        const rows = found.map(({ id, phase, startedMs, endedMs, by }) => [
+        const rows = found.map(({ id, startedMs, endedMs, by, ...state }) => [
           id,
-          phase === undefined ? '' : phaseWords[phase],
+          stateWords(state),
           momentText(startedMs),
           elapsed((endedMs ?? Date.now()) - startedMs),
           by ?? '',

@@ -60,7 +60,11 @@ export const schedules: Command = {
         terminal.out('There are no schedules. `quorate help schedule` shows how to create one.')
       else
         terminal.out(
-          table(['SCHEDULE', 'RUNBOOK', 'WHEN', 'NEXT', 'LAST RUN', 'BY'], found.map(row), roomIn(terminal)),
+          table(
+            ['SCHEDULE', 'RUNBOOK', 'WHEN', 'NEXT', 'LAST OUTCOME', 'LAST RUN', 'BY'],
+            found.map(row),
+            roomIn(terminal),
+          ),
         )
       return exitCodes.done
     }),
@@ -92,9 +96,26 @@ function timesIn(flags: Flags): ScheduleTimes {
   return { ...(everyMs !== undefined && { everyMs }), ...(cron.length > 0 && { cron }) }
 }
 
-function row({ name, runbook, paused, nextMs, lastRun, by, ...times }: ScheduleView): readonly string[] {
+function row({
+  name,
+  runbook,
+  paused,
+  nextMs,
+  lastRun,
+  lastOutcome,
+  by,
+  ...times
+}: ScheduleView): readonly string[] {
   const next = nextMs === undefined ? '' : momentText(nextMs)
-  return [name, runbook, timesText(times), paused ? 'paused' : next, lastRun ?? '', by ?? '']
+  return [
+    name,
+    runbook,
+    timesText(times),
+    paused ? 'paused' : next,
+    lastOutcome ?? (lastRun ? 'not known' : ''),
+    lastRun ?? '',
+    by ?? '',
+  ]
 }
 
 function timesText({ everyMs, cron = [] }: ScheduleTimes): string {

@@ -12,6 +12,8 @@ import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
 import type { Stack } from '../stack.ts'
+import type { StackChat } from '../stack-chat.ts'
+import { catalogueId, runPage } from '../../dsl/pages/run-page.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 
 export const etcdFlag: FlagSpec = {
@@ -22,13 +24,17 @@ export const etcdFlag: FlagSpec = {
 
 export const up: Command = {
   name: 'up',
-  usage: '[--etcd 3.5|3.6|3.7] [--clusters N]',
+  usage: '[--etcd 3.5|3.6|3.7] [--clusters N] [--chat]',
   summary: 'run a lab, Temporal and a worker on this machine, until Ctrl-C',
   details: `Starts three etcd members and a spare host on loopback, a Temporal dev server with its UI, and a worker. Other commands
-find them without settings. Each start begins with a new lab. All files are in $QUORATE_HOME, else in
+find them without settings. Each start begins with a new lab; ended runs and the record stay. All files are in $QUORATE_HOME, else in
 $XDG_STATE_HOME/quorate or ~/.quorate.`,
   flags: {
     etcd: etcdFlag,
+    chat: {
+      type: 'boolean',
+      help: 'also start a Matrix server with the bot, ada and grace; needs Python 3 with pip',
+    },
     clusters: {
       type: 'string',
       value: 'N',
@@ -50,22 +56,34 @@ $XDG_STATE_HOME/quorate or ~/.quorate.`,
     }
     const minor = etcdMinor(flags.text('etcd'))
     const clusters = clusterCount(flags.text('clusters'))
+    if (flags.on('chat') && setting(environment, 'QUORATE_POLICY') !== undefined)
+      throw new UsageError(
+        '--chat brings its own policy, which you can edit while it runs. Unset QUORATE_POLICY.',
+      )
     const interrupt = onInterrupt()
     const directory = takeDirectory(home, 'up')
     try {
       const { startStack } = await import('../stack.ts')
+      const chatting = flags.on('chat') ? await import('../stack-chat.ts') : undefined
+      const chatSettings = chatting?.prepareChat(join(directory, 'chat'))
       const stack = await startStack({
         directory,
         etcd: minor,
         clusters,
-        environment,
+        keepsRuns: true,
+        environment: { ...environment, ...(chatSettings && { QUORATE_POLICY: chatSettings.QUORATE_POLICY }) },
         say: terminal.err,
         signal: interrupt.signal,
       })
+      let chat: StackChat | undefined
       try {
-        await keepUp({ stack, command: 'up', invocation, signal: interrupt.signal })
+        if (chatting) terminal.err('Starting Synapse and the bot …')
+        const settings = { ...(await settingsOf(stack, environment)), ...chatSettings }
+        chat = await chatting?.startChat(join(directory, 'chat'), settings, terminal.err)
+        await keepUp({ stack, command: 'up', chat: chat?.up, invocation, signal: interrupt.signal })
       } finally {
         terminal.err('Ending all processes …')
+        await chat?.stop()
         await stack.stop()
       }
       return exitCodes.done
@@ -76,6 +94,20 @@ $XDG_STATE_HOME/quorate or ~/.quorate.`,
       interrupt.release()
     }
   },
+}
+
+/** The settings with which the bot uses a stack. */
+async function settingsOf(
+  { temporal, lab, recordUrl }: Stack,
+  environment: NodeJS.ProcessEnv,
+): Promise<NodeJS.ProcessEnv> {
+  const { onlyServer } = await import('../worker-process.ts')
+  return {
+    ...onlyServer(environment, temporal.address),
+    QUORATE_INVENTORY: lab.inventory,
+    QUORATE_TEMPORAL_UI: temporal.uiUrl,
+    QUORATE_AUDIT_URL: recordUrl,
+  }
 }
 
 export const down: Command = {
@@ -129,12 +161,13 @@ export function takeDirectory(home: string, name: string): string {
 export interface Keeping {
   readonly stack: Stack
   readonly command: Up['command']
+  readonly chat?: Up['chat']
   readonly invocation: Invocation
   readonly signal: AbortSignal
 }
 
 /** Prints the addresses of a stack, writes them for other commands, and waits for Ctrl-C. */
-export async function keepUp({ stack, command, invocation, signal }: Keeping): Promise<void> {
+export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
   const { terminal, environment, flags } = invocation
   const { loadInventory } = await import('../../worker/inventory.ts')
   const inventory = await loadInventory(stack.lab.inventory)
@@ -150,6 +183,8 @@ export async function keepUp({ stack, command, invocation, signal }: Keeping): P
     inventory: stack.lab.inventory,
     state: stack.directory,
     etcd: stack.etcdVersion,
+    recordUrl: stack.recordUrl,
+    ...(chat !== undefined && { chat }),
     ...(runbooks !== '' && { runbooks }),
     ...(actions !== '' && { actions }),
     next: nextMove(inventory, stack.lab.cluster),
@@ -180,21 +215,23 @@ function nextMove({ clusters }: Inventory, cluster: string): Up['next'] {
 
 function tryNext(
   environment: NodeJS.ProcessEnv,
-  { etcd, uiUrl, address, namespace, inventory, state, next, others = [] }: Up,
+  { etcd, uiUrl, address, namespace, inventory, state, next, others = [], recordUrl, chat }: Up,
 ): string {
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
   return `Running: the cluster ${next.cluster} with three etcd ${etcd} members${more}, Temporal and a worker. ${next.to} is a free host.
 
   Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
+  Runbooks in the browser  ${runPage({ base: uiUrl, namespace }, catalogueId('quorate'))}
+  Reports in the browser   ${recordUrl ?? 'quorate audit serve'}
   Inventory                ${inventory}
   Record                   ${join(state, 'audit', 'record.db')}
-
+${chat === undefined ? '' : chatLines(chat)}
 Try this in another terminal:
 
 ${home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`}  quorate run etcd-migrate-node --cluster ${next.cluster} --input member=${next.member} --input to=${next.to}
   quorate runs
-  quorate inventory check
+  quorate inventory check${chat === undefined ? '' : '\n  quorate chatops talk status\n  quorate chatops talk --as grace'}
 
 Kill the worker during the run. It restarts, and the run continues:
 
@@ -204,6 +241,16 @@ Temporal's own tools need this setting:
 
   export TEMPORAL_ADDRESS=${address}`
 }
+
+const chatLines = ({
+  server,
+  state,
+  people,
+}: NonNullable<Up['chat']>): string => `  Policy                   ${join(state, 'policy.yaml')}
+  Chat (Matrix)            ${server}, room #ops:localhost
+${Object.entries(people)
+  .map(([name, { password = '' }]) => `    ${`${name}'s password`.padEnd(23)}${password}\n`)
+  .join('')}`
 
 const MINORS: readonly EtcdMinor[] = ['3.5', '3.6', '3.7']
 const DOWN_WITHIN_MS = 30_000

@@ -1,12 +1,23 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateAnswer, UpdateArgument } from '../../workflows/contract/run-api.ts'
-import { type Effect, idle, keysIn, press, type Prompt, type Said, withRun } from './prompt.ts'
+import {
+  type Effect,
+  forPerson,
+  idle,
+  keysIn,
+  press,
+  type Person,
+  type Prompt,
+  type Said,
+  withRun,
+} from './prompt.ts'
 import { rateMeter } from './rates.ts'
 import { openScreen } from './screen.ts'
 import type { Shower } from './shower.ts'
-import { fittedStyled, type Terminal } from './terminal.ts'
+import { fittedStyled, styled, type Terminal } from './terminal.ts'
 import { promptLines } from './view-prompt.ts'
+import { waitingLines } from './view-waiting.ts'
 import { renderView } from './view.ts'
 import { messageOf } from '../../dsl/text/text.ts'
 
@@ -15,6 +26,8 @@ export interface Controls {
   decide(decision: UpdateName, argument: UpdateArgument): Promise<UpdateAnswer>
   /** Ends the view. The run continues. */
   leave(): void
+  /** The person at the keyboard, and whether they sign. Only their decisions are offered. */
+  readonly person?: Person
 }
 
 /**
@@ -29,6 +42,8 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
   let prompt: Prompt = idle
   const keys = controls === undefined ? undefined : terminal.keys
 
+  /** The first line of a long question that is shown. */
+  let scroll = { ask: 0, top: 0 }
   let promptedMs = 0
   const setPrompt = (next: Prompt): void => {
     prompt = next
@@ -46,7 +61,16 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
     // A closed run is shown in full, because it is not redrawn.
     if (!seen.open) return screen.draw(renderView(seen, options), columns)
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)
-    const lines = [...renderView(seen, { ...options, rows: rows - asked.length }), ...asked]
+    const view = renderView(seen, { ...options, rows: rows - asked.length })
+    const ask = seen.status?.view.waiting?.ask
+    const room = rows - 1 - asked.length
+    let lines = [...view, ...asked]
+    if (view.length > room && keys !== undefined && ask !== undefined && room >= LEAST_QUESTION_ROWS) {
+      const question = waitingLines(seen, options).slice(1)
+      const top = Math.max(0, Math.min(scroll.ask === ask ? scroll.top : 0, question.length - room + 1))
+      scroll = { ask, top }
+      if (question.length > room) lines = [...windowOf(question, top, room, terminal.colour), ...asked]
+    }
     // If the lines do not fit, the first ones are cut. The question is at the end.
     const fits = lines.slice(-Math.max(1, rows - 1)).map((line) => fittedStyled(line, columns))
     screen.draw(fits, columns)
@@ -63,6 +87,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
     else void send(effect)
   }
   const stopListening = keys?.listen((chunk) => {
+    if (prompt.kind === 'idle') scroll.top += scrollKeys.get(chunk) ?? 0
     for (const key of keysIn(chunk)) {
       if (seen === undefined && key !== 'ctrl-c' && key !== 'q') continue
       if (seen === undefined) controls?.leave()
@@ -77,7 +102,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
   const timer = setInterval(draw, 100)
   return {
     see(run, unreachableSinceMs) {
-      seen = run && { ...run, progress: rates(run.progress, Date.now()) }
+      seen = run && { ...forPerson(run, controls?.person), progress: rates(run.progress, Date.now()) }
       silentSinceMs = unreachableSinceMs
       const now = seen === undefined ? prompt : withRun(prompt, seen)
       if (now !== prompt) setPrompt(now)
@@ -89,6 +114,24 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
       screen.end()
     },
   }
+}
+
+const LEAST_QUESTION_ROWS = 4
+
+/** The lines that the arrows, the page keys and the space bar scroll. */
+const scrollKeys: ReadonlyMap<string, number> = new Map([
+  ['\u001b[A', -1],
+  ['\u001b[B', 1],
+  ['\u001b[5~', -10],
+  ['\u001b[6~', 10],
+  [' ', 10],
+])
+
+/** Returns `rows` lines: a part of a question, and a line that says how to read the rest. */
+function windowOf(lines: readonly string[], top: number, rows: number, colour: boolean): readonly string[] {
+  const shown = lines.slice(top, top + rows - 1)
+  const where = `── lines ${top + 1} to ${top + shown.length} of ${lines.length}: scroll with ↑ ↓ or space ──`
+  return [...shown, styled(where, 'yellow', colour)]
 }
 
 /** The answer to a decision is shown for this time. An error stays until the next key. */

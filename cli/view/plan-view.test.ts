@@ -91,7 +91,7 @@ member=m2
 
   ✔ look                                                    0.6 s
   ▸ m2: stop etcd                                        disrupts  margin 0 (2 of 3 serve)
-      h2$ sh -c '(script, 3 lines)' stop 'it'\\''s'
+      h2$ stop (script, 3 lines) 'it'\\''s'
       more changes follow, depending on these
       undo: m2: start etcd
   ◷ all are well

@@ -1,6 +1,6 @@
-import { standingOf } from '../../dsl/inventory/cluster-model.ts'
-import { amountText, elapsed } from '../../dsl/text/duration.ts'
-import type { Json } from '../../dsl/program/program.ts'
+import { valueText } from '../../dsl/program/value-text.ts'
+import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
+import { elapsed } from '../../dsl/text/duration.ts'
 import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { planStepLines } from './plan-steps.ts'
@@ -50,12 +50,6 @@ function headLines(
   ]
 }
 
-/** Returns the value of an input as people write it. `type` is the type of the input. */
-export function valueText(value: Json, type = ''): string {
-  if (typeof value === 'number') return amountText(type, value)
-  return typeof value === 'string' ? value : JSON.stringify(value)
-}
-
 function marksLine({ steps }: Plan, { colour }: LineOptions): readonly string[] {
   if (!steps.some(({ effect }) => effect !== undefined && effect !== 'read')) return []
   return [
@@ -84,7 +78,7 @@ function membershipLines({ membership }: Plan, options: LineOptions): readonly s
     ...listLines(
       'margin',
       [
-        `${standing.margin} now${low}, ${standingOf(after).margin} afterwards`,
+        `${standing.margin} now${low}, ${marginAfter(after)}`,
         ...unsure.map((why) => `this may change: ${why}`),
       ],
       options,

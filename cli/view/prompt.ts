@@ -1,5 +1,6 @@
 import { boundTo } from '../../client/decide.ts'
 import type { RunSnapshot } from '../../client/run.ts'
+import { mayDecide } from '../../dsl/policy/deciders.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 
@@ -72,6 +73,30 @@ export function offeredKeys({ open, status }: RunSnapshot): readonly (readonly [
   return Object.entries(letters).flatMap(([letter, names]) =>
     names.filter((name) => offers.includes(name)).map((name) => [letter, name] as const),
   )
+}
+
+export interface Person {
+  readonly name: string
+  readonly signs: boolean
+}
+
+/** Returns the run with only the decisions on offer that its policy allows this person. */
+export function forPerson(run: RunSnapshot, person: Person | undefined): RunSnapshot {
+  const { status } = run
+  const { waiting } = status?.view ?? {}
+  if (person === undefined || status?.decisions === undefined || waiting === undefined) return run
+  const unsigned = waiting.signedOnly === true && !person.signs
+  const barred: readonly UpdateName[] = waiting.offers.filter(
+    (kind) => unsigned || !mayDecide(person.name, waiting.deciders?.[kind]),
+  )
+  const why = unsigned
+    ? 'only signed decisions count: set QUORATE_KEY'
+    : `the policy does not allow it to ${person.name}`
+  const decisions = {
+    offers: status.decisions.offers.filter((name) => !barred.includes(name)),
+    withheld: { ...status.decisions.withheld, ...Object.fromEntries(barred.map((name) => [name, why])) },
+  }
+  return { ...run, status: { ...status, decisions } }
 }
 
 /** Returns the next prompt and the effect of a key. */

@@ -1,4 +1,4 @@
-import type { Terminal } from './terminal.ts'
+import { type Terminal, widthOf } from './terminal.ts'
 
 /** Lines that are redrawn in place. */
 export interface Screen {
@@ -32,10 +32,7 @@ export function openScreen(terminal: Pick<Terminal, 'write'>): Screen {
 }
 
 const rowsOf = (lines: readonly string[], columns: number): number =>
-  lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(plain(line).length / Math.max(1, columns))), 0)
-
-// oxlint-disable-next-line no-control-regex -- the colours are what is taken out
-const plain = (line: string): string => line.replace(/\u001b\[[0-9;]*m/g, '')
+  lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(widthOf(line) / Math.max(1, columns))), 0)
 
 const HIDE_CURSOR = '\u001b[?25l'
 const SHOW_CURSOR = '\u001b[?25h'

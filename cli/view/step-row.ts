@@ -1,4 +1,4 @@
-import { fitted, plainLine, type Style, styled } from './terminal.ts'
+import { fitted, plainLine, type Style, styled, widthOf } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
 
 export interface StepRow {
@@ -27,10 +27,10 @@ export function stepRow(
   const indent = indentOf(depth)
   const room = columns - indent.length - 2
   const right = fitted(notes, Math.max(leastNotes, room - leastSummary))
-  const left = fitted(plainLine(summary), right === '' ? room : room - right.length - 2)
+  const left = fitted(plainLine(summary), right === '' ? room : room - widthOf(right) - 2)
   const head = `${indent}${styled(mark, style, colour)} ${isDim ? styled(left, 'dim', colour) : left}`
   if (right === '') return head
-  const gap = Math.min(notesAt - indent.length - left.length, room - left.length - right.length)
+  const gap = Math.min(notesAt - indent.length - widthOf(left), room - widthOf(left) - widthOf(right))
   return `${head}${' '.repeat(Math.max(2, gap))}${styled(right, 'dim', colour)}`
 }
 

@@ -1,4 +1,4 @@
-import { fitted, plainLine, type Terminal } from './terminal.ts'
+import { fitted, padded, plainLine, type Terminal, widthOf } from './terminal.ts'
 
 /** Returns the width for a table. In a pipe or a file it is unlimited. */
 export const roomIn = ({ live, size }: Terminal): number => (live ? size().columns : Infinity)
@@ -10,11 +10,11 @@ export function table(
   columns: number,
 ): string {
   const all = [head, ...rows.map((row) => row.map(plainLine))]
-  const widths = head.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)))
+  const widths = head.map((_, column) => Math.max(...all.map((row) => widthOf(row[column] ?? ''))))
   return all
     .map((row) =>
       row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+        .map((cell, column) => padded(cell, widths[column] ?? 0))
         .join('  ')
         .trimEnd(),
     )

@@ -106,3 +106,18 @@ describe('a screen', () => {
     expect(written.at(-1)).toBe('\u001b[?25h')
   })
 })
+
+test('wide characters take two columns in tables, cuts and wraps', () => {
+  expect(
+    table(
+      ['A', 'B'],
+      [
+        ['東京', 'x'],
+        ['abcde', 'y'],
+      ],
+      80,
+    ).split('\n'),
+  ).toEqual(['A      B', '東京   x', 'abcde  y'])
+  expect(fitted('東京都の夜', 6)).toBe('東京…')
+  expect(wrapped('東'.repeat(7), 10)).toEqual(['東'.repeat(5), '東東'])
+})

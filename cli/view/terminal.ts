@@ -1,3 +1,5 @@
+import { eastAsianWidth } from 'get-east-asian-width'
+
 /** The output of a command, and the keyboard if there is one. */
 export interface Terminal {
   /** Writes the command's result to stdout, with a line feed. */
@@ -70,24 +72,47 @@ export function plainLine(text: string): string {
   return text.replace(/[\s\p{C}]+/gu, ' ').trim()
 }
 
-/** Cuts a text to `columns` characters. `…` marks the cut. */
+/** The number of columns that a text takes. East Asian letters and emoji take two, styles none. */
+export function widthOf(text: string): number {
+  if (/^[ -~]*$/.test(text)) return text.length
+  let width = 0
+  // oxlint-disable-next-line no-control-regex -- the styles are what is taken out
+  for (const character of text.replace(/\u001b\[[0-9;]*m|[\p{Mn}\p{Me}\p{Cf}]/gu, ''))
+    width += eastAsianWidth(character.codePointAt(0) ?? 0)
+  return width
+}
+
+export const padded = (text: string, columns: number): string =>
+  text + ' '.repeat(Math.max(0, columns - widthOf(text)))
+
+/** Returns the beginning of a text that takes at most `columns`. */
+function startOf(text: string, columns: number): string {
+  if (/^[ -~]*$/.test(text)) return text.slice(0, columns)
+  let [used, end] = [0, 0]
+  for (const character of text) {
+    if ((used += widthOf(character)) > columns) return text.slice(0, end)
+    end += character.length
+  }
+  return text
+}
+
+/** Cuts a text to `columns`. `…` marks the cut. */
 export function fitted(text: string, columns: number): string {
   if (columns <= 0) return ''
-  return text.length <= columns ? text : `${text.slice(0, columns - 1)}…`
+  return widthOf(text) <= columns ? text : `${startOf(text, columns - 1)}…`
 }
 
 /** Cuts a line with styles to `columns` characters. It keeps all styles, so that none stays switched on. */
 export function fittedStyled(line: string, columns: number): string {
   // oxlint-disable-next-line no-control-regex -- the styles are what is kept
   const parts = line.split(/(\u001b\[[0-9;]*m)/)
-  const length = parts.reduce((sum, part, at) => sum + (at % 2 === 0 ? part.length : 0), 0)
-  if (length <= columns) return line
+  if (widthOf(line) <= columns) return line
   let left = columns
   return parts
     .map((part, at) => {
       if (at % 2 === 1 || left === 0) return at % 2 === 1 ? part : ''
-      const shown = part.length < left ? part : fitted(`${part} `, left)
-      left -= shown.length
+      const shown = widthOf(part) < left ? part : fitted(`${part} `, left)
+      left = shown === part ? left - widthOf(part) : 0
       return shown
     })
     .join('')
@@ -99,13 +124,19 @@ export function wrapped(text: string, columns: number): readonly string[] {
   const lines: string[] = []
   for (const word of plainLine(text).split(' ')) {
     const line = lines.at(-1)
-    if (line !== undefined && line.length + 1 + word.length <= width)
+    if (line !== undefined && widthOf(line) + 1 + widthOf(word) <= width)
       lines[lines.length - 1] = `${line} ${word}`
-    else
-      for (let from = 0; from < Math.max(word.length, 1); from += width)
-        lines.push(word.slice(from, from + width))
+    else lines.push(...pieces(word, width))
   }
   return lines
+}
+
+function pieces(word: string, columns: number): readonly string[] {
+  if (widthOf(word) <= columns) return [word]
+  const found: string[] = []
+  for (let from = 0; from < word.length; from += found.at(-1)?.length ?? 1)
+    found.push(startOf(word.slice(from, from + 4 * columns), columns))
+  return found
 }
 
 /** Breaks a text into lines. `head` begins the first line, `indent` spaces begin the others. */

@@ -1,10 +1,11 @@
-import { phaseWords } from '../../client/phase-words.ts'
+import { stateWords } from '../../client/phase-words.ts'
 import type { RunSnapshot } from '../../client/run.ts'
+import { besideRecovery, recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/text/duration.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
-import { fitted, plainLine, type Style, styled, wrapped } from './terminal.ts'
+import { fitted, hanging, plainLine, type Style, styled, wrapped } from './terminal.ts'
 import { availabilityView, memberLines } from './view-members.ts'
 import type { ViewOptions } from './view-options.ts'
 import { outputLines } from './view-outputs.ts'
@@ -21,6 +22,7 @@ export function renderView(run: RunSnapshot, options: ViewOptions): readonly str
     ...waitingLines(run, options),
     ...silenceLines(run, options),
     ...endLines(run, options),
+    ...recoveryView(run, options),
     ...(run.open ? [] : availabilityView(run, options)),
   ]
   const room =
@@ -71,7 +73,7 @@ function headLines(run: RunSnapshot, { columns, colour, now }: ViewOptions): rea
   const phase = run.phase ?? 'starting'
   const took = elapsed((run.endedMs ?? now) - run.startedMs)
   const title = run.status === undefined ? run.runbook : plainLine(run.status.title)
-  const state = `${phaseWords[phase]}  ${took}`
+  const state = `${stateWords({ ...run, phase })}  ${took}`
   return [
     styled(fitted(run.id, columns), 'bold', colour),
     // A cut link would not work.
@@ -170,7 +172,17 @@ function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: Vie
     : []
 }
 
-function endLines({ ending }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
+function recoveryView({ recovery }: RunSnapshot, { columns }: ViewOptions): readonly string[] {
+  if (recovery === undefined) return []
+  return [
+    '',
+    ...recoveryFacts(recovery).flatMap(([name, wording]) =>
+      hanging(wordingText(wording), columns, `  ${name.padEnd(16)}`, 18),
+    ),
+  ]
+}
+
+function endLines({ ending, recovery }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
   if (ending === undefined) return []
   if (ending.phase !== 'done') {
     const style = phaseStyles[ending.phase]
@@ -182,6 +194,7 @@ function endLines({ ending }: RunSnapshot, { columns, colour }: ViewOptions): re
         .map((line) => styled(line, style, colour)),
     ]
   }
-  const lines = outputLines(ending.result.outputs, columns)
+  const { outputs } = ending.result
+  const lines = outputLines(recovery ? besideRecovery(outputs) : outputs, columns)
   return lines.length === 0 ? [] : ['', ...lines]
 }

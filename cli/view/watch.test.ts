@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { WorkflowHandle } from '@temporalio/client'
-import { program, undoneBy, uses } from '../../test/replay/build.ts'
+import { approve, program, undoneBy, uses } from '../../test/replay/build.ts'
 import {
   failing,
   startTemporalWorld,
@@ -118,6 +118,21 @@ here('on a terminal', () => {
     expect(drawnLast(person.raw())).toMatch(/Rolled back by ann@desk \(disk is gone\)/)
     expect(person.raw()).toContain('\u001b[?25h')
     expect((await statusOf(run)).view.phase).toBe('rolledBack')
+  })
+
+  test('a long question is shown from its top and scrolls, with only the keys that the policy allows', async () => {
+    const message = Array.from({ length: 40 }, (_, at) => `fact ${at + 1}.`).join('\n')
+    const policy = { roles: { lead: ['grace'] }, decisions: { approve: ['lead'] } }
+    world.offer(program('asking', [approve('consent', message)]), {}, { hash: 'ab'.repeat(32), policy })
+    const run = await world.start('asking')
+    await untilWaiting(run)
+    const person = watch(`watch ${run.workflowId}`, { columns: 80, rows: 24 })
+    await person.on(/fact 1\..*lines 1 to \d+ of.*\nn reject/s, ' ')
+    await person.on(/fact 25\..*lines 11 to/s, 'y')
+    await person.on('approve is not possible: the policy does not allow it to ann@desk', 'q')
+    await person.ended
+    expect((await statusOf(run)).view.phase).toBe('waiting')
+    await run.terminate()
   })
 
   test('a retry goes on, and the watching with it', async () => {

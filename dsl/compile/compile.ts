@@ -76,6 +76,7 @@ function programOf(compiler: Compiler, { source, cluster, outputs, ...parts }: R
     name: source.name,
     title: source.title,
     description: source.description,
+    ...(source.situation !== undefined && { situation: source.situation }),
     file: fileName(compiler.source.file),
     quorum: source.quorum,
     actions: Object.fromEntries(actions),

@@ -51,6 +51,14 @@ export const runbookSchema = z.strictObject({
     })
     .describe('The name of the runbook and of its workflow type.'),
   title: z.string().min(1).describe('What the runbook does, in one line.'),
+  situation: z
+    .string()
+    .min(1)
+    .max(100)
+    .describe(
+      'When people need the runbook, such as "A member is dead". Lists of runbooks are grouped by it.',
+    )
+    .optional(),
   description: z
     .string()
     .describe('When to use the runbook, what it requires and what it leaves behind.')

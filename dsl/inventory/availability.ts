@@ -15,7 +15,7 @@ export interface Availability {
   readonly stopped?: string
 }
 
-/** The results of all reads or all writes. Requests before the first acknowledged one do not count. */
+/** The results of all reads or all writes. */
 export interface RequestStats {
   readonly acknowledged: number
   /** Failed requests by reason: `unreachable`, `noAnswerInTime`, `noLeader`. Other members may have succeeded. */
@@ -31,6 +31,8 @@ export interface RequestStats {
   readonly unavailableMs: number
   /** The last error before the first acknowledgement. */
   readonly refusal?: string
+  /** The failures before the first acknowledgement were not counted. Only in reports on records of released versions. */
+  readonly failuresUncounted?: true
 }
 
 /** The availability in the details of a heartbeat, if it contains one. */
@@ -87,6 +89,7 @@ const noteworthyMs = 100
 
 function failures(answered: RequestStats): string {
   const all = failedOf(answered)
+  if (answered.failuresUncounted) return 'the failed ones were not counted'
   if (all === 0) return 'none failed'
   const reasons = Object.entries(answered.failed).toSorted(([, a], [, b]) => b - a)
   return `${number(all)} failed (${reasons.map(([reason, count]) => `${number(count)} ${words(reason)}`).join(', ')})`

@@ -153,3 +153,9 @@ function changeMember(
     members: model.members.map((member) => (isMeant(member) ? { ...member, ...change } : member)),
   }
 }
+
+/** The margin after a plan in words. A plan cannot foresee the members that a recovery brings back. */
+export function marginAfter(after: ClusterModel): string {
+  const { margin } = standingOf(after)
+  return margin < 0 ? 'not known afterwards' : `${margin} afterwards`
+}

@@ -16,3 +16,24 @@ export const runPage = (ui: UiNamespace, id: string): string => `${runsPage(ui)}
 export function cloudUi(address: string): string | undefined {
   return /\.(tmprl\.cloud|api\.temporal\.io)(:\d+)?$/.test(address) ? 'https://cloud.temporal.io' : undefined
 }
+
+/** A namespace with the task queue of Quorate. With "" as its base, links work only inside the UI. */
+export interface UiPaths extends UiNamespace {
+  readonly taskQueue: string
+}
+
+/** The URL of the start form. It ends with the ID. The form loads the input of an earlier run with this ID. */
+export const startPage = ({ taskQueue, ...ui }: UiPaths, workflowType: string, workflowId: string): string =>
+  `${runsPage(ui)}/start-workflow?taskQueue=${encodeURIComponent(taskQueue)}&workflowType=${encodeURIComponent(workflowType)}&workflowId=${encodeURIComponent(workflowId)}`
+
+/** The ID of the workflow that shows clusters and runbooks. */
+export const catalogueId = (taskQueue: string): string => `${taskQueue}-START-HERE`
+
+/** The URL of a run in the pages of `quorate audit serve`. */
+export const reportPage = (base: string, run: string): string =>
+  `${base.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
+
+/** The part of a Temporal query that leaves out the workflows that only serve runs. */
+export const withoutHelpers = ['quorateLock', 'quorateActivity', 'quorateCatalogue']
+  .map((type) => `WorkflowType != "${type}"`)
+  .join(' AND ')

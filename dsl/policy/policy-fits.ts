@@ -1,7 +1,8 @@
 import { listed } from '../text/near.ts'
-import { personOf } from './person.ts'
+import { isUnnamed, personOf } from './person.ts'
 import type { Policy } from './policy.ts'
 import { everyStep } from '../program/every-step.ts'
+import { runOptionsKey } from '../program/run-options.ts'
 import type { Program } from '../program/program.ts'
 
 /** Explains, one sentence for each step, which questions of a program nobody could answer. */
@@ -13,12 +14,13 @@ export function unanswerable(
   return everyStep(program.steps).flatMap((step) => {
     if (step.kind !== 'approve' && step.kind !== 'manual') return []
     const { key, by } = step
+    const notRequester =
+      step.kind === 'approve' && (step.notRequester === true || policy?.requesterApproves === false)
+    if (notRequester && isUnnamed(requester)) return [needsName(`Step "${key}"`)]
     if (by === undefined) return []
     const unknown = by.filter((role) => !Object.hasOwn(policy?.roles ?? {}, role))
     if (unknown.length > 0) return [unknownRole(key, unknown, policy)]
     const needed = step.kind === 'approve' ? (step.people ?? 1) : 1
-    const notRequester =
-      step.kind === 'approve' && (step.notRequester === true || policy?.requesterApproves === false)
     const named = by.flatMap((role) => policy?.roles[role] ?? [])
     const people = new Map(named.map((name) => [personOf(name), name]))
     if (notRequester) people.delete(personOf(requester))
@@ -30,6 +32,9 @@ export function unanswerable(
     return [`Step "${key}" needs ${wanted}, but ${who} has it${excluded}. Add people to the role.`]
   })
 }
+
+export const needsName = (what: string): string =>
+  `${what} has to be approved by somebody else than the person who starts the run, but that person gave no name. Add "${runOptionsKey}": {"by": "NAME"} to the input.`
 
 function unknownRole(key: string, roles: readonly string[], policy: Policy | undefined): string {
   const needed = `Only the role ${listed(roles)} may answer the step "${key}"`

@@ -260,6 +260,8 @@ export interface Program {
   readonly format: 1
   readonly name: string
   readonly title: string
+  /** When people need it. Lists of runbooks are grouped by this. */
+  readonly situation?: string
   readonly description: string
   /** File name without directories, for messages. */
   readonly file: string

@@ -1,10 +1,20 @@
-/** Formats a command for people, with shell quoting. Scripts are shown by their number of lines only. */
+/** Formats a command for people, with shell quoting. Scripts are shown by their name and their number of lines. */
 export function argvText(argv: readonly string[]): string {
+  const [shell, flag, script = '', name = '', ...words] = argv
+  // The word after a script is its name: `$0`.
+  if (shell === 'sh' && flag === '-c' && isScript(script) && /^[a-z][\w.-]{2,}$/.test(name))
+    return [`${name} (script, ${lineCount(script)})`, ...words.map(wordText)].join(' ')
   return argv.map(wordText).join(' ')
 }
 
+const isScript = (word: string): boolean => word.trim().includes('\n') || word.length > 200
+
+function lineCount(script: string): string {
+  const lines = script.trim().split('\n').length
+  return `${lines} ${lines === 1 ? 'line' : 'lines'}`
+}
+
 function wordText(word: string): string {
-  const lines = word.trim().split('\n').length
-  if (lines > 1 || word.length > 200) return `'(script, ${lines} ${lines === 1 ? 'line' : 'lines'})'`
+  if (isScript(word)) return `'(script, ${lineCount(word)})'`
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -12,14 +12,14 @@ const byteUnits: Readonly<Record<string, number>> = {
 }
 
 const durationShape =
-  /^(?:(\d{1,9})d)?(?:(\d{1,9})h)?(?:(\d{1,9})m(?!s))?(?:(\d{1,9}(?:\.\d{1,3})?)s)?(?:(\d{1,12})ms)?$/
+  /^(?:(\d{1,6})w)?(?:(\d{1,9})d)?(?:(\d{1,9})h)?(?:(\d{1,9})m(?!s))?(?:(\d{1,9}(?:\.\d{1,3})?)s)?(?:(\d{1,12})ms)?$/
 const bytesShape = /^(\d{1,16}(?:\.\d{1,6})?) ?([A-Za-z]{1,3})$/
 
-/** Parses `1m30s`, `500ms`, `1.5s` or `2h` to whole milliseconds. Undefined for an invalid duration. */
+/** Parses `1m30s`, `500ms`, `1.5s`, `2h` or `1w` to whole milliseconds. Undefined for an invalid duration. */
 export function parseDuration(text: string): number | undefined {
   const parts = text === '' ? null : durationShape.exec(text)
   if (parts === null) return undefined
-  const units = Object.values(durationUnits)
+  const units = [7 * durationUnits.d, ...Object.values(durationUnits)]
   const ms = units.reduce((sum, unit, index) => sum + Number(parts[index + 1] ?? 0) * unit, 0)
   const whole = Math.round(ms)
   return Number.isSafeInteger(whole) ? whole : undefined

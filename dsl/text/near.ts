@@ -11,11 +11,14 @@ export function didYouMean(wanted: string, candidates: Iterable<string>): string
   return `Did you mean ${near.map((name) => `"${name}"`).join(' or ')}?`
 }
 
-/** The closest names, else a list of all names. */
+/** The closest names, else those that contain the word, else a list of all names. */
 export function suggest(wanted: string, candidates: Iterable<string>): string | undefined {
   const names = [...candidates]
   const meant = didYouMean(wanted, names)
   if (meant !== undefined) return meant
+  const alike = wanted.length < 4 ? [] : names.filter((name) => name.includes(wanted.toLowerCase()))
+  if (alike.length > 0 && alike.length <= 4)
+    return `Did you mean ${alike.map((name) => `"${name}"`).join(' or ')}?`
   return names.length === 0 ? undefined : `Available: ${listed(names, 12)}.`
 }
 

@@ -3,6 +3,7 @@ import { whyNoSynapse } from '../../lab/programs/synapse-program.ts'
 import { startMatrixStage } from './matrix-stage.ts'
 import { type SlackStage, startSlackStage } from './slack-stage.ts'
 import { campaignTest } from '../support/breadth.ts'
+import { limitsSuite } from './limits.ts'
 import { chatSuite } from './suite.ts'
 import { until } from '../support/world.ts'
 import { type ChatWorld, heardFrom, idsOf, startChatWorld } from './world.ts'
@@ -46,3 +47,12 @@ chatSuite(
     }, 120_000)
   },
 )
+
+// `test/campaign/chat-limits.test.ts` has twenty runs and ten minutes, on both platforms.
+withSynapse('Synapse with its default rate limits', () => {
+  limitsSuite(
+    () => world,
+    () => startMatrixStage({ limited: true }),
+    { runs: 4, waitMs: 0 },
+  )
+})

@@ -30,11 +30,16 @@ export interface MatrixPerson extends Person, MatrixAccount {
   send(type: string, content: object, room?: string): Promise<string>
 }
 
-export async function startMatrixStage(): Promise<MatrixStage> {
+/**
+ * With `limited`, the bot has the rate limits of a Synapse as it is installed. Otherwise an administrator has lifted them
+ * for its account, because tests of other matters send hundreds of messages. People never have limits.
+ */
+export async function startMatrixStage({ limited = false } = {}): Promise<MatrixStage> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-synapse-'))
   const server = await startSynapse({ program: await findSynapse(), directory })
   const ask = askOf(server.address)
   const [owner, bot] = [await server.register('owner'), await server.register('quorate')]
+  for (const { userId } of limited ? [owner] : [owner, bot]) await server.limit(userId, 0, 0)
   const createRoom = async (more: object): Promise<string> => {
     const body = { preset: 'private_chat', invite: [bot.userId], ...more }
     return textOf(await ask(owner, 'POST', '/v3/createRoom', body), 'room_id')
@@ -43,6 +48,7 @@ export async function startMatrixStage(): Promise<MatrixStage> {
   const people = new Map<string, Promise<MatrixPerson>>()
   const room_ = encodeURIComponent(room)
   const arrive = async (account: MatrixAccount): Promise<MatrixPerson> => {
+    await server.limit(account.userId, 0, 0)
     await ask(owner, 'POST', `/v3/rooms/${room_}/invite`, { user_id: account.userId })
     await ask(account, 'POST', `/v3/join/${room_}`, {})
     return personOf(ask, account, bot, room)
@@ -94,6 +100,7 @@ export async function startMatrixStage(): Promise<MatrixStage> {
       QUORATE_MATRIX_SERVER: server.address,
       QUORATE_MATRIX_TOKEN: bot.token,
       QUORATE_MATRIX_ROOMS: '#ops:localhost',
+      ...(!limited && { QUORATE_CHATOPS_RATE: '1000/1s' }),
     },
     person(name) {
       const known =
@@ -112,7 +119,7 @@ export async function startMatrixStage(): Promise<MatrixStage> {
       // The bot adds its reactions a moment after a message.
       for (const deadline = Date.now() + REACTS_WITHIN_MS; ;) {
         const { messages, complete } = read(await timeline(), bot.userId, await pings())
-        if (complete || Date.now() > deadline) return messages
+        if (complete || limited || Date.now() > deadline) return messages
         await sleep(20)
       }
     },
@@ -168,6 +175,12 @@ function personOf(ask: Ask, account: MatrixAccount, bot: MatrixAccount, home: st
         format: 'org.matrix.custom.html',
         formatted_body: `<a href="https://matrix.to/#/${bot.userId}">quorate</a>: ${escaped(text)}`,
         'm.mentions': { user_ids: [bot.userId] },
+        ...(thread !== undefined && { 'm.relates_to': inThread(thread) }),
+      }),
+    type: (text, thread) =>
+      send('m.room.message', {
+        msgtype: 'm.text',
+        body: text,
         ...(thread !== undefined && { 'm.relates_to': inThread(thread) }),
       }),
     async choose(message, word) {

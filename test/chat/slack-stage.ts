@@ -8,6 +8,8 @@ import type { BotMessage, Person, Stage, Trick } from './stage.ts'
 export interface SlackStageOptions {
   /** Selects Socket Mode, which is the default, or signed requests over HTTP. */
   readonly mode?: 'socket' | 'http'
+  /** Enforces the rate limits of Slack. Tests of other matters send hundreds of messages, and go without. */
+  readonly limited?: boolean
 }
 
 export interface SlackStage extends Stage {
@@ -15,11 +17,14 @@ export interface SlackStage extends Stage {
 }
 
 /** Starts the stand-in for Slack with a channel for the bot and people. */
-export async function startSlackStage({ mode = 'socket' }: SlackStageOptions = {}): Promise<SlackStage> {
+export async function startSlackStage({
+  mode = 'socket',
+  limited = false,
+}: SlackStageOptions = {}): Promise<SlackStage> {
   const port = mode === 'http' ? await freePort() : undefined
   const secret = 'quorate-test-signing-secret'
   const url = `http://127.0.0.1:${port}/slack/events`
-  const world = await startSlackWorld(port === undefined ? {} : { http: { url, secret } })
+  const world = await startSlackWorld({ limited, ...(port !== undefined && { http: { url, secret } }) })
   const { state, channels } = world
   const people = new Map<string, Person>()
   const idOf = (operator: string): string =>
@@ -61,6 +66,7 @@ export async function startSlackStage({ mode = 'socket' }: SlackStageOptions = {
       QUORATE_SLACK_BOT_TOKEN: botToken,
       QUORATE_SLACK_CHANNELS: channels.ops,
       QUORATE_SLACK_API: world.apiUrl,
+      ...(!limited && { QUORATE_CHATOPS_RATE: '1000/1s' }),
       ...(port === undefined
         ? { QUORATE_SLACK_APP_TOKEN: appToken }
         : { QUORATE_SLACK_SIGNING_SECRET: secret, QUORATE_SLACK_LISTEN: `127.0.0.1:${port}` }),
@@ -88,6 +94,8 @@ export async function startSlackStage({ mode = 'socket' }: SlackStageOptions = {
       account: `${state.team}/${user.id}`,
       say: (text, thread) =>
         Promise.resolve(world.write(user.id, mention(text), thread === undefined ? {} : { thread }).ts),
+      type: (text, thread) =>
+        Promise.resolve(world.write(user.id, escaped(text), thread === undefined ? {} : { thread }).ts),
       async choose(message, word) {
         await world.click(user.id, message, word)
       },

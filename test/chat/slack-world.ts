@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { methods } from './slack-api.ts'
 import { type Answer, type HttpApp, openDelivery, type SlackRequest } from './slack-delivery.ts'
 import { eventCallback, filledIn, shown } from './slack-payloads.ts'
@@ -48,12 +49,15 @@ export interface Call {
 export type NextAnswer =
   | { readonly kind: 'rate-limited'; readonly retryAfterSeconds: number }
   | { readonly kind: 'refused'; readonly error: string }
+  /** The answer takes this long. */
+  | { readonly kind: 'slow'; readonly ms: number }
   /** The call takes effect, but its answer is lost. */
   | { readonly kind: 'lost' }
 
 export interface WorldOptions {
   /** The app that receives signed requests. Without it, Socket Mode is used. */
   readonly http?: HttpApp
+  readonly limited?: boolean
 }
 
 export const botToken = 'xoxb-1-quorate-test'
@@ -62,12 +66,13 @@ export const appToken = 'xapp-1-quorate-test'
 const OVERLAP_MS = 1_000
 const channels = { ops: 'C0OPS', other: 'C0OTHER', closed: 'C0CLOSED' }
 
-export async function startSlackWorld({ http }: WorldOptions = {}): Promise<SlackWorld> {
+export async function startSlackWorld({ http, limited = false }: WorldOptions = {}): Promise<SlackWorld> {
   const delivery = openDelivery(http)
   const sockets = new Set<ServerSocket>()
   const retiring = new Set<ServerSocket>()
   const streams = new Set<Socket>()
   const calls: Call[] = []
+  const limit = rateLimits()
   const next = new Map<string, NextAnswer>()
   const away = { sockets: false, all: false, knocks: 0 }
   const server = createServer((request, response) => void respond(request, response))
@@ -80,7 +85,7 @@ export async function startSlackWorld({ http }: WorldOptions = {}): Promise<Slac
     const method = (request.url ?? '').replace('/api/', '')
     const given = Object.fromEntries(new URLSearchParams(await readAll(request)))
     calls.push({ method, given })
-    const planned = next.get(method)
+    const planned = next.get(method) ?? (limited ? limit(method, given['channel']) : undefined)
     next.delete(method)
     if (planned?.kind === 'rate-limited')
       return {
@@ -89,6 +94,7 @@ export async function startSlackWorld({ http }: WorldOptions = {}): Promise<Slac
         body: refused('ratelimited'),
       }
     if (planned?.kind === 'refused') return { body: refused(planned.error) }
+    if (planned?.kind === 'slow') await sleep(planned.ms)
     const answer = answerTo(state, method, request.headers.authorization, given)
     return planned?.kind === 'lost' ? {} : { body: answer }
   }
@@ -249,6 +255,32 @@ export async function startSlackWorld({ http }: WorldOptions = {}): Promise<Slac
       server.close()
       await once(server, 'close')
     },
+  }
+}
+
+/**
+ * Calls a minute, from https://docs.slack.dev/apis/web-api/rate-limits and the tier of each method. Slack tolerates
+ * "short bursts" and gives no number; here they are five calls.
+ */
+const perMinute: Readonly<Record<string, number>> = {
+  'chat.postMessage': 60,
+  'chat.update': 50,
+  'conversations.history': 50,
+  'conversations.replies': 50,
+  'users.info': 100,
+  'views.open': 100,
+}
+
+function rateLimits(): (method: string, channel: string | undefined) => NextAnswer | undefined {
+  const dueMs = new Map<string, number>()
+  return (method, channel) => {
+    const everyMs = 60_000 / (perMinute[method] ?? Infinity)
+    const key = method === 'chat.postMessage' ? `${method} ${channel}` : method
+    const due = Math.max(dueMs.get(key) ?? 0, Date.now())
+    const earlyMs = due - Date.now() - 4 * everyMs
+    if (earlyMs > 0) return { kind: 'rate-limited', retryAfterSeconds: Math.ceil(earlyMs / 1000) }
+    dueMs.set(key, due + everyMs)
+    return undefined
   }
 }
 

@@ -30,6 +30,8 @@ export interface Person {
   readonly account: string
   /** Sends a message that mentions the bot, to a thread if one is given. Returns the ID of the message. */
   say(text: string, thread?: string): Promise<string>
+  /** Sends a message as it is typed, without a mention that the client has marked. */
+  type(text: string, thread?: string): Promise<string>
   /** Clicks a choice of a message. */
   choose(message: string, word: string): Promise<void>
   /** Changes the display name. */

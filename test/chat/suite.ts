@@ -6,7 +6,7 @@ import { openChatStore } from '../../chatops/core/store.ts'
 import { readEvidence } from '../../client/evidence.ts'
 import { describeRun, listRuns } from '../../client/run.ts'
 import { campaignTest } from '../support/breadth.ts'
-import { onceAnswered, until, whileWriting, whoIsWhere } from '../support/world.ts'
+import { onceAnswered, startRun, until, whileWriting, whoIsWhere } from '../support/world.ts'
 import type { BotMessage, Person, Stage } from './stage.ts'
 import { askOnly, type Bot, botOf, type ChatWorld, heardFrom, idsOf } from './world.ts'
 import { quorateProcess } from '../support/cli-process.ts'
@@ -194,7 +194,7 @@ export function chatSuite(
           const ofRun = (await stage.said()).filter(
             ({ id, text }) => !before.has(id) && !/started this run/.test(text),
           )
-          expect(ofRun.filter(({ thread }) => thread === question.thread).length).toBeLessThanOrEqual(5)
+          expect(ofRun.filter(({ thread }) => thread === question.thread).length).toBeLessThanOrEqual(6)
         })
         expect(lost).toEqual([])
         expect(whoIsWhere(world).hosts[member]).toBe(free.name)
@@ -221,9 +221,67 @@ export function chatSuite(
         return answer
       })
       expect(evidence.entries.filter(({ kind }) => kind === 'decision')).toMatchObject([
+        {
+          by: `${stage.platform}:${eve?.account}`,
+          outcome: 'refused',
+          why: expect.stringContaining('not enrolled'),
+        },
         { by: 'ada', outcome: 'refused', door: `chat:${stage.platform}`, signer: 'gateway' },
-        { by: 'grace', outcome: 'accepted', door: `chat:${stage.platform}`, signer: 'gateway' },
+        { by: 'bob', outcome: 'refused', identity: `${stage.platform}:${bob?.account}` },
+        {
+          by: 'grace',
+          outcome: 'accepted',
+          identity: `${stage.platform}:${grace?.account}`,
+          signer: 'gateway',
+        },
       ])
+      // The room still shows what was planned and what was approved.
+      await heardFrom(stage, /About names: go on\?\n→ approved by grace/)
+      await heardFrom(stage, /^📋.*note=names.*→ ada said yes/s)
+    }, 120_000)
+
+    test('typed words are understood or get a hint, and decide nothing without a mention', async () => {
+      const typed = async (person: Person | undefined, text: string, pattern: RegExp, thread?: string) => {
+        const after = await idsOf(stage)
+        await person?.type(text, thread)
+        return heardFrom(stage, pattern, { after })
+      }
+      await typed(ada, '@quorate help', /run RUNBOOK/)
+      await typed(ada, '@quorate runbooks', /The quorum is lost: etcd-recover/)
+      await typed(ada, '@quorate run migrate', /Did you mean "etcd-migrate-cluster" or "etcd-migrate-node"/)
+      await typed(ada, '@quorate run ask-only on demo note=typed', /Shall I\?/)
+      await typed(ada, 'yes', /begin with my name: @quorate yes/)
+      expect(await openRuns()).toEqual([])
+      const question = await typed(ada, '@quorate yes', /About typed: go on\?/)
+      await typed(grace, 'approve', /begin with my name: @quorate approve/, question.thread)
+      const [run = ''] = await openRuns()
+      await typed(grace, '@quorate approve', /Accepted: approve "agree"/, question.thread)
+      expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
+    }, 120_000)
+
+    test('a run from elsewhere is announced, and its question mentions those who may answer', async () => {
+      const after = await idsOf(stage)
+      const run = await startRun(
+        worldOf().connection,
+        'ask-only',
+        { cluster: 'demo', note: 'elsewhere' },
+        { by: 'ada' },
+      )
+      const status = await heardFrom(stage, /Ask, and do little.*requested by ada/, { after })
+      const { id, thread } = await heardFrom(stage, /About elsewhere: go on\?/, { after, offers: 'approve' })
+      expect(thread).toBe(status.id)
+      const pinged = async () => (await stage.said()).find((message) => message.id === id)?.pinged ?? []
+      await until('a mention', async () => (await pinged()).length > 0)
+      expect(await pinged()).toEqual([grace?.account])
+      await grace?.choose(id, 'approve')
+      expect(await resultOrError(run.id)).toMatchObject({ outputs: { by: 'grace' } })
+      await startRun(
+        worldOf().connection,
+        'etcd-backup',
+        { cluster: 'gone' },
+        { by: 'schedule nightly, made by ada' },
+      )
+      await heardFrom(stage, /^❌ etcd-backup: failed.*no cluster named "gone"/s, { after })
     }, 120_000)
 
     test('forged commands start no run and are recorded', async () => {
@@ -318,7 +376,7 @@ export function chatSuite(
 }
 
 /** Opens the people of the chat store, which `quorate chatops enrol` and `quorate chatops refused` use. */
-function peopleOf<Answer>(world: ChatWorld, use: (people: People) => Answer): Answer {
+export function peopleOf<Answer>(world: ChatWorld, use: (people: People) => Answer): Answer {
   const store = openChatStore(join(world.environment['QUORATE_STATE'] ?? '', 'chatops.db'))
   try {
     return use(store.people)

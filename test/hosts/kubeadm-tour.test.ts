@@ -5,6 +5,7 @@ import { apiServerPort } from '../../lab/hosts/kubeadm/kubeadm.ts'
 import { loadInventory } from '../../worker/inventory.ts'
 import { quorate } from '../support/command.ts'
 import { moreWrites, revisionsAbove, untilLeaderless } from '../support/recovery.ts'
+import { clientLagMs, reportOn } from '../support/witness.ts'
 import { textOf } from '../support/world.ts'
 import { startApiWriter } from './api-writer.ts'
 import { approve } from './decisions.ts'
@@ -58,5 +59,18 @@ describeOnKubeadm('the control plane of kubeadm', () => {
     await writer.stop()
     const { lost } = await writer.verify(hostAndPort(world.lab.host(survivor).address, apiServerPort))
     expect(lost).toHaveLength(revisionsAbove(acknowledged, revision).length)
+
+    const { recovery } = await reportOn(world.environment, restoring.id)
+    const { longestGapAtMs: stoppedMs, longestGapMs } = writer.figures()
+    expect(stoppedMs).toBeGreaterThanOrEqual(recovery?.stopped.earliestMs ?? NaN)
+    expect(stoppedMs).toBeLessThanOrEqual(recovery?.stopped.latestMs ?? NaN)
+    // The client of the API server writes again after etcd does, and about when that server is ready.
+    expect(stoppedMs + longestGapMs).toBeGreaterThan(recovery?.resumed.earliestMs ?? NaN)
+    expect(stoppedMs + longestGapMs).toBeLessThan((recovery?.apiReadyMs ?? NaN) + clientLagMs)
+    expect(recovery).toMatchObject({
+      source: { kind: 'snapshot', revision },
+      now: expect.stringMatching(/^1 of 1 member healthy/),
+    })
+    expect(recovery?.source?.objects?.lost).toBeGreaterThanOrEqual(lost.length - 2)
   }, 300_000)
 })

@@ -1,5 +1,6 @@
 import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { reportOn } from '../support/witness.ts'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import {
   inventoryText,
@@ -8,6 +9,7 @@ import {
   startWorld,
   until,
   whileWriting,
+  whoIsWhere,
   type World,
 } from '../support/world.ts'
 import { begun, decide, failureOf, waitingOf } from '../hosts/decisions.ts'
@@ -22,8 +24,10 @@ describe('a member does not start on its new host', () => {
 
   test('if it never ran there, a rollback starts it again on its old host', async () => {
     const before = { members: await membersNow(world), inventory: inventoryText(world) }
+    let id = ''
     const { result, lost } = await whileWriting(world, async () => {
       const run = await move()
+      id = run.id
       await begun(run, 'allow')
       const restore = replaceProgram('etcd', 'echo "no such luck" >&2; exit 7')
       const waiting = await waitingOf(run)
@@ -44,6 +48,15 @@ describe('a member does not start on its new host', () => {
       before.members.map(({ endpoint, memberId }) => ({ endpoint, memberId })),
     )
     expect(new Set(after.map(({ hash }) => hash)).size).toBe(1)
+    const { answer, cluster, recovery, troubles } = await reportOn(world.environment, id)
+    expect([answer.outcome, answer.lost, recovery]).toEqual(['rolledBack', lost, undefined])
+    expect(troubles[0]?.decided).toBe('rollback by ada: h4 is broken')
+    const members = Object.entries(whoIsWhere(world).hosts).map(([name, host]) => ({
+      name,
+      host,
+      healthy: true,
+    }))
+    expect(cluster).toMatchObject({ changesAfter: 0, after: { members } })
   }, 120_000)
 
   test('if it has written there, the rollback is withdrawn, and a retry completes the move', async () => {

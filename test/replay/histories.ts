@@ -1,3 +1,4 @@
+import { until } from '../support/world.ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -36,6 +37,20 @@ export const stories: readonly Story[] = [
       world.on('look', () => ({ n: 1 }))
       const handle = await world.start(name, { id: name, input: {}, memo: { by: 'ada' } })
       await handle.result()
+      return handle.workflowId
+    },
+  },
+  {
+    name: 'announced',
+    async play(world, name) {
+      const announces = { events: ['waiting', 'reminder', 'answered', 'failed'], remindAfterMs: 300 } as const
+      world.offer(program(name, [uses('a', 'do'), approve('consent', 'Go on?')], { cluster }), { cluster: name }, { announces })
+      const handle = await world.start(name, { id: name, input: { '@run': { by: 'bob', reason: 'a test' } } })
+      await untilWaiting(handle)
+      await handle.signal('refused', { decision: 'approve', by: 'eve', identity: 'matrix:@eve:example.org', door: 'chat:matrix', why: 'not enrolled' })
+      await until('a reminder', async () => (await handle.fetchHistory()).events?.some((event) => event.timerFiredEventAttributes) === true)
+      await handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
+      await handle.result().catch(() => undefined)
       return handle.workflowId
     },
   },

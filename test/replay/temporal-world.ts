@@ -10,10 +10,11 @@ import { bundleWorkflowCode, DefaultLogger, Runtime, Worker, type WorkflowBundle
 import type { GuardName } from '../../dsl/policy/guards.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { Channels } from '../../worker/channels.ts'
 import { holderOf } from '../../worker/holder.ts'
 import { notifyChannels } from '../../worker/notify.ts'
-import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, NotifyRequest, RunMemo, RunStatus } from '../../workflows/contract/run-api.ts'
+import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, RunMemo, RunStatus } from '../../workflows/contract/run-api.ts'
 import type { ClusterSnapshot, Durations, Preview } from '../../workflows/contract/plan.ts'
 import type { ActionRequest, MonitorRequest } from '../../workflows/contract/ports.ts'
 

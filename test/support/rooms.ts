@@ -53,6 +53,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
       'workflows/contract/run-api.ts',
       'workflows/contract/evidence-entry.ts',
       'workflows/contract/plan.ts',
+      'workflows/contract/notices.ts',
     ],
   },
   cli: {
@@ -71,7 +72,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
 /** The directories in a room, from the bottom up. A file may import from its own directory and from those before it. */
 export const floors: Readonly<Record<string, readonly string[]>> = {
   dsl: ['text', 'program', 'yaml', 'expression', 'inventory', 'policy', 'compile', 'pages'],
-  workflows: ['contract', 'decisions', 'interpreter', 'run', 'fleet', 'plan', '.'],
+  workflows: ['contract', 'decisions', 'interpreter', 'run', 'fleet', 'plan', 'catalogue', '.'],
   activities: [
     ...[
       'common',

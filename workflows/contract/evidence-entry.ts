@@ -20,7 +20,7 @@ interface Question {
   readonly summary: string
   /** The subject: an approval, manual work, the override of a guard, or a failure of this kind. */
   readonly what: 'approval' | 'manual' | 'override' | FailureKind
-  /** The question or the failure. At most 1000 characters. */
+  /** The question or the failure. At most 4000 characters. */
   readonly message: string
   readonly offers: readonly DecisionKind[]
   /** The terms of an approval, as in `Approval`. */
@@ -40,7 +40,7 @@ interface Expired {
 /** A person sent a decision. */
 export interface DecisionEntry {
   readonly kind: 'decision'
-  readonly decision: UpdateName
+  readonly decision: UpdateName | 'cancel'
   readonly outcome: 'accepted' | 'refused'
   /** Why the decision was refused. */
   readonly why?: string
@@ -58,7 +58,7 @@ export interface DecisionEntry {
   readonly ask?: number
   /** The step, question and program that the update named. */
   readonly named?: { readonly step?: string; readonly ask?: number; readonly hash?: string }
-  /** The id of the update in Temporal's history. */
+  /** The id of the update in Temporal's history. "" if the chat bot refused the decision itself. */
   readonly update: string
 }
 

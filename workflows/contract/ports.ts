@@ -1,4 +1,5 @@
 import type { Availability } from '../../dsl/inventory/availability.ts'
+import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { Expression, Json, Program } from '../../dsl/program/program.ts'
@@ -168,6 +169,10 @@ export interface Waiting {
   readonly withheld: Readonly<Partial<Record<DecisionKind, string>>>
   /** Sentences about who may decide, and on what terms. */
   readonly terms?: readonly string[]
+  /** The same for programs. Everybody may take a decision that is missing here. */
+  readonly deciders?: Readonly<Partial<Record<DecisionKind, Deciders>>>
+  /** The run accepts only signed decisions. */
+  readonly signedOnly?: true
   readonly sinceMs: number
   readonly rollingBack: boolean
   /** Summaries of the steps that a rollback would undo, in the order of the rollback. */

@@ -1,10 +1,13 @@
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
+import type { Recovery } from '../../dsl/inventory/recovery.ts'
+import type { UiPaths } from '../../dsl/pages/run-page.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
 import type { EvidenceEntry } from './evidence-entry.ts'
 import type { GateCall, OverrideUsed, RunIdentity, RunState, RunView, UpdateName } from './ports.ts'
+import type { Announcing } from './notices.ts'
 import type { Fingerprint } from './plan.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
@@ -99,6 +102,8 @@ export interface RunStatus {
   readonly sight?: ClusterStatus
   /** Set after the probe has ended. Until then the figures are in the heartbeat of `quorate.probe`. */
   readonly availability?: Availability
+  /** Set at the end of a run that found the quorum lost. */
+  readonly recovery?: Recovery
 }
 
 /** Query `program`. `null` until the program is loaded. */
@@ -195,6 +200,8 @@ export interface RunResult {
   readonly steps: Readonly<Record<'done' | 'skipped' | 'notNeeded' | 'failed', number>>
   /** Set if it was measured. */
   readonly availability?: Availability
+  /** Set if the run found the quorum lost. */
+  readonly recovery?: Recovery
   /** The overrides that were used, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
 }
@@ -236,6 +243,10 @@ export interface LoadRequest {
   readonly by?: string
   /** The reason for the run. It is written to the record. */
   readonly reason?: string
+  /** The workflow ID of the plan to carry out. */
+  readonly planId?: string
+  /** The run may override guards. */
+  readonly overrides?: true
 }
 
 export interface LoadedRun {
@@ -255,17 +266,18 @@ export interface LoadedRun {
   readonly evidence?: true
   /** True if an action of the program has preconditions. Missing in runs that are older than `quorate.preflight`. */
   readonly preflight?: true
+  /** True if the program may recover a cluster. Missing in runs that are older than `quorate.recovery`. */
+  readonly recovers?: true
+  /** Missing in runs that are older than notices without a step. */
+  readonly announces?: Announcing
+  /** The pin of `LoadRequest.planId`. */
+  readonly plan?: PlanPin
+  /** For links in the Temporal UI. */
+  readonly ui?: UiPaths
+  /** The run's page in the record, if its address is known. */
+  readonly reportUrl?: string
   /** True if the inventory asks to measure the availability during runs that change the cluster. */
   readonly probe?: boolean
-}
-
-/** Input of the activity `quorate.notify`, which returns a `NoticeResult`. */
-export interface NotifyRequest {
-  readonly run: RunIdentity
-  readonly step: string
-  readonly text: string
-  /** Names of channels. All channels by default. */
-  readonly to?: readonly string[]
 }
 
 /** Input of the activity `quorate.holder`, which returns a `LockHolder`, or null if the lock is free. */

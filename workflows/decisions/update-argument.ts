@@ -5,7 +5,11 @@ import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
 
 /** The failure of an update that is refused. People read the message. */
 export const rejection = (message: string): ApplicationFailure =>
-  ApplicationFailure.nonRetryable(message, 'Rejected')
+  withoutStack(ApplicationFailure.nonRetryable(message, 'Rejected'))
+
+/** The Temporal UI shows a failure with its stack, which tells people nothing. */
+export const withoutStack = <Failure extends Error>(failure: Failure): Failure =>
+  Object.assign(failure, { stack: '' })
 
 /** The person who decides, their comment and their client, with defaults for fields that are missing. */
 export interface Author {

@@ -1,4 +1,5 @@
 import { listed } from '../../dsl/text/near.ts'
+import type { Deciders } from '../../dsl/policy/deciders.ts'
 import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
@@ -63,6 +64,27 @@ const peopleOf = (roles: readonly string[], policy: Policy | undefined): readonl
 
 const answersApproval = (decision: UpdateName): boolean =>
   decision === 'approve' || decision === 'reject' || decision === 'confirm'
+
+/** The people who may take each offered decision. Decisions that everybody may take are left out. */
+export function decidersOf(
+  { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
+  { policy, requester }: Pick<DecisionRequest, 'policy' | 'requester'>,
+): NonNullable<Waiting['deciders']> {
+  const of = (kind: DecisionKind): Deciders => ({
+    among: [policy?.decisions[kind], answersApproval(kind) ? approval?.by : undefined].flatMap((roles) =>
+      roles === undefined ? [] : [peopleOf(roles, policy)],
+    ),
+    except:
+      kind === 'approve' && approval
+        ? [
+            ...(needsAnother(approval, policy) ? [requester] : []),
+            ...(approval.given ?? []).map(({ by }) => by),
+          ]
+        : [],
+  })
+  const all = offers.map((kind) => [kind, of(kind)] as const)
+  return Object.fromEntries(all.filter(([, { among, except }]) => among.length + except.length > 0))
+}
 
 /** Says who may take the offered decisions, and on what terms. One sentence each. */
 export function termsOf(

@@ -14,7 +14,9 @@ import {
 } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FleetLoaded, FleetLoadRequest, FleetOutput, RunMemo, RunResult } from '../contract/run-api.ts'
-import { asEndFailure, failure } from '../run/end-failure.ts'
+import { withEndAnnounced } from '../run/announce.ts'
+import { failure } from '../run/end-failure.ts'
+import { takeOptions } from '../run/run-options.ts'
 import { type PhaseOfRun, phaseOfRun } from '../run/fleet-phase.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import { type FleetState, isRunning, nextClusters } from './fleet-turns.ts'
@@ -44,11 +46,7 @@ export async function quorateFleet(input?: Json): Promise<RunResult> {
   session.openQueries()
   openUpdates(session)
   CancellationScope.current().cancelRequested.catch(() => session.cancel())
-  try {
-    return await CancellationScope.nonCancellable(() => run(session, input))
-  } catch (error) {
-    throw asEndFailure(error)
-  }
+  return CancellationScope.nonCancellable(() => withEndAnnounced(session, () => run(session, input)))
 }
 
 interface Cluster {
@@ -63,10 +61,11 @@ interface Cluster {
 }
 
 async function run(session: RunSession, input: Json | undefined): Promise<RunResult> {
+  const { inputs } = takeOptions(input)
   const { by, reason } = memoOf()
   const { id, key } = session.identity
   const fleet = await load({
-    input: input ?? {},
+    input: inputs,
     run: { id, key },
     ...(by !== undefined && { by }),
     ...(reason !== undefined && { reason }),

@@ -114,7 +114,7 @@ test.each([
     'a value is plain text',
     '**${{ inputs.v }}**',
     { v: '[x](http://y) <b>' },
-    '**\\[x\\](http:\\/\\/y) &lt;b&gt;**',
+    '**\\[x\\](http\\://y) &lt;b&gt;**',
   ],
   ['a value that is the whole keeps its lines', '${{ inputs.v }}', { v: '- one\n- two' }, '- one  \n- two'],
   ['a long message is cut', '${{ inputs.v }}', { v: 'x'.repeat(5000) }, `${'x'.repeat(3999)}…`],

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { readChannels } from '../../worker/channels.ts'
 import { createServer, type Server } from 'node:http'
 import { notify, program, template, uses } from '../../test/replay/build.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
@@ -62,7 +63,7 @@ describe('in Temporal', () => {
     await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening))
     const at = server.address()
     const base = `http://127.0.0.1:${typeof at === 'object' ? at?.port : ''}`
-    const channels = { ops: `${base}/ops`, gone: `${base}/gone` }
+    const channels = await readChannels(`ops=${base}/ops gone=${base}/gone`, '/')
     world = await startTemporalWorld('timeSkipping', { remembers: false, channels })
   }, 120_000)
   afterAll(async () => {

@@ -1,12 +1,32 @@
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { argvText } from '../../dsl/text/argv-text.ts'
-import { escaped } from '../interpreter/escaped.ts'
+import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
+import { runOptionsKey } from '../../dsl/program/run-options.ts'
+import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, Verdict } from '../contract/plan.ts'
 
 /** A plan as Markdown, for the workflow's current details. Texts from runbooks, inputs and hosts are escaped. */
-export function planDetails(plan: Plan): string {
-  const head = [`**Plan: ${escaped(plan.title)}**`, verdict(plan), ...membership(plan), legend]
+export function planDetails(plan: Plan, start: readonly string[] = []): string {
+  const head = [
+    `**Plan: ${escaped(plan.title)}**`,
+    withFlagsAsCode(verdict(plan)),
+    ...membership(plan),
+    ...start,
+    legend,
+  ]
   return `${head.join('\n\n')}\n\n${lines(plan.steps, plan.verdict).join('\n')}\n${lists(plan)}\n${whole}\n`
+}
+
+/** The link and the input with which a person carries out the plan with the workflow ID `id`. */
+export function startLines(
+  { runbook, given, verdict: said, madeMs }: Plan,
+  ui: UiPaths,
+  id: string,
+): readonly string[] {
+  if (said.kind !== 'ready') return []
+  const input = JSON.stringify({ ...given, [runOptionsKey]: { by: '', reason: '', plan: id } })
+  const link = startPage(ui, runbook, `${runbook}-${madeMs.toString(36)}`)
+  return [`[Start this plan](${link}) with ${codeSpan(input, 20_000)}`]
 }
 
 export function planningDetails(title: string, steps: readonly PlannedStep[]): string {
@@ -104,7 +124,7 @@ function changes(step: PlannedStep): readonly string[] {
     ...all.slice(0, mostChanges).map(changed),
     ...(all.length > mostChanges ? [`${all.length - mostChanges} more`] : []),
   ]
-  return said.map((text) => `${indent(step, 2)}${escaped(text, commandText)}`)
+  return said.map((text) => `${indent(step, 2)}${codeSpan(text, commandText)}`)
 }
 
 function changed(change: PlannedChange): string {

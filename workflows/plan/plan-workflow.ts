@@ -7,6 +7,10 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import { render } from '../../dsl/expression/expression.ts'
+import type { Json } from '../../dsl/program/program.ts'
+import { isJsonMap } from '../../dsl/text/json.ts'
+import { messageOf } from '../../dsl/text/text.ts'
+import { escaped } from '../interpreter/escaped.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import type { HolderRequest, LoadedRun, LoadRequest } from '../contract/run-api.ts'
 import { asEndFailure, failure } from '../run/end-failure.ts'
@@ -19,12 +23,13 @@ import type {
   PlannedStep,
   PlanRequest,
 } from '../contract/plan.ts'
-import { planDetails, planningDetails } from './plan-details.ts'
+import { planDetails, planningDetails, startLines } from './plan-details.ts'
 import { planPorts } from './plan-ports.ts'
 import { makePlan } from './planner.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
 import { memoOf } from '../run/run-memo.ts'
+import { takeOptions } from '../run/run-options.ts'
 
 type Activities = {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
@@ -42,28 +47,31 @@ const activities = proxyActivities<Activities>({
  * Plans what a run of a runbook would do now. It reads from the cluster, changes nothing and holds no lock. Input:
  * `{"runbook": "etcd-migrate-node", "inputs": {"cluster": "demo", …}}`.
  */
-export async function quoratePlan(request?: PlanRequest): Promise<Plan> {
+export async function quoratePlan(request?: Json): Promise<Plan> {
   const progress: { steps: readonly PlannedStep[]; plan?: Plan } = { steps: [] }
   setHandler(defineQuery<Plan | readonly PlannedStep[]>('plan'), () => progress.plan ?? progress.steps, {
     description: 'The plan. Until it is complete, its steps so far.',
   })
   try {
-    progress.plan = await planned(request, (title, steps) => {
+    const { plan, loaded } = await planned(request, (title, steps) => {
       progress.steps = [...steps]
       setCurrentDetails(planningDetails(title, steps))
     })
-    setCurrentDetails(planDetails(progress.plan))
+    progress.plan = plan
+    setCurrentDetails(planDetails(plan, loaded.ui && startLines(plan, loaded.ui, workflowInfo().workflowId)))
     return progress.plan
   } catch (error) {
-    throw asEndFailure(error)
+    const end = asEndFailure(error)
+    setCurrentDetails(`**No plan was made.** ${escaped(messageOf(end), 1500)}`)
+    throw end
   }
 }
 
 async function planned(
-  request: PlanRequest | undefined,
+  request: Json | undefined,
   show: (title: string, steps: readonly PlannedStep[]) => void,
-): Promise<Plan> {
-  const { runbook, inputs: given = {} } = checked(request)
+): Promise<{ readonly plan: Plan; readonly loaded: LoadedRun }> {
+  const { runbook, inputs: given = {} } = checked(takeOptions(request).inputs)
   const { workflowId: id, firstExecutionRunId: key } = workflowInfo()
   const { by } = memoOf()
   const loaded = await activities['quorate.load']({
@@ -96,7 +104,7 @@ async function planned(
     ...(sight !== undefined && { model: sight.model }),
     ...(cluster !== undefined && { locked: cluster }),
   })
-  return {
+  const plan: Plan = {
     format: 1,
     runbook,
     title: program.title,
@@ -114,18 +122,18 @@ async function planned(
     ...(holder === null ? {} : { lockedBy: holder }),
     ...(sight !== undefined && { fingerprint: sight.fingerprint }),
   }
+  return { plan, loaded }
 }
 
-function checked(request: PlanRequest | undefined): PlanRequest {
-  const { runbook, inputs = {}, ...others } = { ...nothing, ...request }
+function checked(request: Json): PlanRequest {
+  const { runbook, inputs: given = {}, ...others } = isJsonMap(request) ? request : {}
   const [other] = Object.keys(others)
-  if (typeof runbook === 'string' && runbook !== '' && other === undefined) return { runbook, inputs }
-  const unexpected =
-    other === undefined || typeof request !== 'object' ? '' : ` It has an unknown field "${other}".`
+  const { inputs } = takeOptions(given)
+  if (typeof runbook === 'string' && runbook !== '' && isJsonMap(inputs) && other === undefined)
+    return { runbook, inputs }
+  const unexpected = other === undefined ? '' : ` It has an unknown field "${other}".`
   throw failure('InputError', `The input of a plan is {"runbook": "NAME", "inputs": {…}}.${unexpected}`)
 }
-
-const nothing: { readonly runbook: unknown } = { runbook: undefined }
 
 function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   const name = program.cluster && render(program.cluster, { inputs, vars: {}, steps: {} })

@@ -39,7 +39,7 @@ test('a waiting run shows the failure and the possible decisions first', () => {
 
 The rollback was withdrawn
 
-Waiting since 2026-11-21T08:00:00Z for one of the updates \`retry\`, \`abort\`: *More Actions* → *Send an Update*.
+Waiting since 2026-11-21T08:00:00Z for one of the updates \`retry\`, \`abort\`: *More Actions* → *Send an Update*, with \`{"by": "…"}\`.
 
 Not offered: \`skip\`, because the runbook does not allow it.
 
@@ -91,7 +91,7 @@ test('an approval shows the whole message, and how to answer', () => {
 |---|---|
 | h1 | **all** |
 
-To answer: *More Actions* → *Send an Update* → \`approve\` or \`reject\` (or \`rollback\`, \`abort\`), with \`{"comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.
+To answer: *More Actions* → *Send an Update* → \`approve\` or \`reject\` (or \`rollback\`, \`abort\`), with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.
 
 The rollback was withdrawn
 
@@ -139,8 +139,8 @@ test('a long list shows the steps around the current one', () => {
 
 test.each([
   ['markup', '**bold** `code` _it_', '\\*\\*bold\\*\\* \\`code\\` \\_it\\_'],
-  ['a link', '[x](http://evil)', '\\[x\\](http:\\/\\/evil)'],
-  ['a bare link', 'see https://evil and www.evil', 'see https:\\/\\/evil and www\\.evil'],
+  ['a link', '[x](http://evil)', '\\[x\\](http\\://evil)'],
+  ['a bare link', 'see https://evil and www.evil', 'see https\\://evil and www\\.evil'],
   ['an image', '![x](y)', '!\\[x\\](y)'],
   ['HTML', '<script>&', '&lt;script&gt;&amp;'],
   ['another line', 'a\n\n# b\r\n- [x] done', 'a # b - \\[x\\] done'],
@@ -195,7 +195,7 @@ Swap the **disk**.
 
 Only the role operator (ada) may answer. To confirm it, "h\\_1" has to be typed.
 
-When it is done: *More Actions* → *Send an Update* → \`confirm\`, with {"typed": "h\\_1", "comment": "…"}. If it cannot be done, \`reject\` (or \`abort\`). Or use \`quorate confirm\` or \`quorate reject\`.
+When it is done: *More Actions* → *Send an Update* → \`confirm\`, with \`{"typed": "h_1", "by": "…", "comment": "…"}\`. If it cannot be done, \`reject\` (or \`abort\`). Or use \`quorate confirm\` or \`quorate reject\`.
 
 Not offered: \`rollback\`, because there is nothing to roll back.
 

@@ -2,7 +2,7 @@ import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { cached } from '../../dsl/text/cached.ts'
 import { elapsed } from '../../dsl/text/duration.ts'
 import type { LockHolder } from '../contract/lock.ts'
-import { escaped } from '../interpreter/escaped.ts'
+import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
 import { overrideText } from '../interpreter/override.ts'
 import { namesText } from '../interpreter/run-end.ts'
@@ -20,6 +20,12 @@ import { isoTime } from '../../dsl/text/text.ts'
 export interface ChecklistInput {
   readonly title: string
   readonly view: RunView
+  /** The person who started the run, and their reason. */
+  readonly by?: string
+  readonly reason?: string | undefined
+  readonly reportUrl?: string | undefined
+  /** The figures of a recovery, as lines. */
+  readonly recovery?: readonly string[] | undefined
   readonly pausedBy?: string
   readonly queuedBehind?: LockHolder
   /** The end of the run, in sentences. */
@@ -35,13 +41,25 @@ export interface ChecklistInput {
  */
 export function checklist(input: ChecklistInput): string {
   const { title, view, availability = [] } = input
-  const head = [`**${escaped(title)}**: ${phaseWords[view.phase]}`, ...situation(input)]
+  const head = [`**${escaped(title)}**: ${phaseWords[view.phase]}`, ...origin(input), ...situation(input)]
   const measured = ['Availability:', ...availability].map((text) => escaped(text)).join('\n\n')
   const foot = availability.length === 0 ? '' : `\n${measured}\n`
-  return `${head.join('\n\n')}\n\n${steps(view.steps).join('\n')}\n${foot}`
+  return `${withFlagsAsCode(head.join('\n\n'))}\n\n${steps(view.steps).join('\n')}\n${foot}`
 }
 
-function situation({ view, pausedBy, queuedBehind, outcome }: ChecklistInput): readonly string[] {
+function origin({ by, reason, reportUrl }: ChecklistInput): readonly string[] {
+  if (!by) return []
+  const report = reportUrl === undefined ? '' : ` [Report](${reportUrl})`
+  return [`Started by ${escaped(by)}${reason ? `: ${escaped(reason, longText)}` : ''}.${report}`]
+}
+
+function situation({
+  view,
+  pausedBy,
+  queuedBehind,
+  outcome,
+  recovery = [],
+}: ChecklistInput): readonly string[] {
   return [
     ...(view.overrides ?? []).slice(-mostOverrides).map(overrideLine),
     ...(queuedBehind ? [behind(queuedBehind)] : []),
@@ -49,7 +67,13 @@ function situation({ view, pausedBy, queuedBehind, outcome }: ChecklistInput): r
       ? []
       : [`Paused by ${escaped(pausedBy)}. To resume it: ${whereToClick} → \`resume\`.`]),
     ...(view.waiting ? waitingLines(view.waiting) : []),
-    ...(outcome === undefined ? [] : [escaped(outcome, longText)]),
+    ...(outcome === undefined
+      ? []
+      : outcome
+          .split('\n')
+          .slice(0, 12)
+          .map((line) => escaped(line, longText))),
+    ...recovery.map((line) => escaped(line, longText)),
   ]
 }
 
@@ -88,10 +112,13 @@ const numberOf = ({ failure, ask }: Waiting): string =>
   `step ${escaped(failure.step)}${ask === undefined ? '' : `, question ${ask}`}`
 
 const approveLine = (or: string): string =>
-  `To answer: ${whereToClick} → \`approve\` or \`reject\`${or}, with \`{"comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.`
+  `To answer: ${whereToClick} → \`approve\` or \`reject\`${or}, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.`
 
 function confirmLine({ typed }: Approval, or: string): string {
-  const what = typed === undefined ? '`{"comment": "…"}`' : `{"typed": "${escaped(typed)}", "comment": "…"}`
+  const what = codeSpan(
+    `{${typed === undefined ? '' : `"typed": ${JSON.stringify(typed)}, `}"by": "…", "comment": "…"}`,
+    longText,
+  )
   return `When it is done: ${whereToClick} → \`confirm\`, with ${what}. If it cannot be done, \`reject\`${or}. Or use \`quorate confirm\` or \`quorate reject\`.`
 }
 
@@ -100,7 +127,7 @@ function failureLines(waiting: Waiting): readonly string[] {
   return [
     `**${escaped(failure.summary)}** (${numberOf(waiting)}) ${verdicts[failure.kind]}: ${escaped(failure.message, longText)}`,
     ...noteLines(waiting),
-    `Waiting since ${isoTime(sinceMs)} for one of the updates ${offers.map((kind) => `\`${kind}\``).join(', ')}: ${whereToClick}.`,
+    `Waiting since ${isoTime(sinceMs)} for one of the updates ${offers.map((kind) => `\`${kind}\``).join(', ')}: ${whereToClick}, with \`{"by": "…"}\`.`,
     ...(anew === undefined ? [] : [`A \`retry\` starts “${escaped(anew)}” again from its first step.`]),
     ...termsLines(waiting),
     ...withheldLines(waiting, ['retry', 'skip', 'rollback', 'abort']),

@@ -1,16 +1,26 @@
 import { ActivityFailure } from '@temporalio/common'
-import { condition, proxyActivities } from '@temporalio/workflow'
+import { condition, scheduleActivity } from '@temporalio/workflow'
 import type { EvidenceRequest, LoadedRun } from '../contract/run-api.ts'
+import type { EvidenceEntry } from '../contract/evidence-entry.ts'
+import { rowText } from './announce.ts'
 import type { RunSession } from './run-session.ts'
 
-type EvidenceActivities = { readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void> }
-
 /** Retries are limited: a record that cannot be written must not block the run. Its history has the entries too. */
-const { 'quorate.evidence': write } = proxyActivities<EvidenceActivities>({
-  startToCloseTimeout: '30s',
-  summary: 'write questions and decisions to the record',
-  retry: { initialInterval: '500ms', maximumInterval: '5s', maximumAttempts: 20 },
-})
+const write = (request: EvidenceRequest): Promise<void> =>
+  scheduleActivity('quorate.evidence', [request], {
+    startToCloseTimeout: '30s',
+    summary: rowText(request.entries.map(entryText).join('; ')),
+    retry: { initialInterval: '500ms', maximumInterval: '5s', maximumAttempts: 20 },
+  })
+
+/** The Temporal UI draws a refused update like an accepted one, so the row next to it says which it was. */
+function entryText(entry: EvidenceEntry): string {
+  if (entry.kind === 'asked')
+    return `question ${entry.ask}: ${entry.what === 'approval' ? entry.summary : entry.message}`
+  if (entry.kind !== 'decision') return entry.kind === 'expired' ? entry.message : 'asked to cancel'
+  const { decision, by, why } = entry
+  return why === undefined ? `${decision} by ${by}` : `REFUSED: ${decision} by ${by}. ${why}`
+}
 
 /** Writes questions and decisions to the run's record while the run goes on. */
 export function keepEvidence(session: RunSession, { evidence }: LoadedRun): void {

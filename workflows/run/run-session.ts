@@ -12,6 +12,7 @@ import {
 } from '@temporalio/workflow'
 import { type Availability, availabilityLines } from '../../dsl/inventory/availability.ts'
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
+import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { expired, together } from '../interpreter/approval.ts'
 import { checklist } from './checklist.ts'
@@ -41,7 +42,7 @@ import type {
 } from '../contract/ports.ts'
 import { memoOf } from './run-memo.ts'
 import type { Decidable } from '../decisions/updates.ts'
-import { termsOf } from '../decisions/who-may.ts'
+import { decidersOf, termsOf } from '../decisions/who-may.ts'
 
 type Pause = NonNullable<RunStatus['paused']>
 
@@ -64,6 +65,9 @@ export class RunSession implements Decidable {
   #toldPhase: RunPhase | undefined
   #sight: ClusterStatus | undefined
   #availability: Availability | undefined
+  #recovery: Recovery | undefined
+  /** The number of questions whose notices are not all sent. */
+  announcing = 0
   cancelRequested = false
   state: RunState = nothingYet
 
@@ -116,7 +120,10 @@ export class RunSession implements Decidable {
     const given = approval && this.#given.length > 0 ? { approval: { ...approval, given: this.#given } } : {}
     const question = { ...waiting, ...given }
     const terms = termsOf(question, this)
-    return terms.length === 0 ? question : { ...question, terms }
+    const signed = this.policy?.unsigned === 'refuse' && ({ signedOnly: true } as const)
+    return terms.length === 0
+      ? question
+      : { ...question, terms, deciders: decidersOf(question, this), ...signed }
   }
 
   /** True if the program and the policy are loaded. */
@@ -144,6 +151,28 @@ export class RunSession implements Decidable {
   /** True if all questions and decisions so far are in the worker's record. */
   get written(): boolean {
     return this.#loaded?.evidence !== true || this.journal.unwritten.length === 0
+  }
+
+  /** True if the record and people have been told everything so far, so that this execution may end. */
+  get settled(): boolean {
+    return this.written && this.announcing === 0
+  }
+
+  get announces(): LoadedRun['announces'] {
+    return this.#loaded?.announces
+  }
+
+  get hasEnded(): boolean {
+    return this.#outcome !== undefined
+  }
+
+  recovered(recovery: Recovery): void {
+    this.#recovery = recovery
+    this.#refresh()
+  }
+
+  get recovery(): Recovery | undefined {
+    return this.#recovery
   }
 
   cancel(): void {
@@ -239,7 +268,7 @@ export class RunSession implements Decidable {
     const { plan } = memoOf()
     return {
       run: this.identity,
-      title: this.#title,
+      title: this.title,
       by: this.requester,
       startedMs: this.startedMs,
       inputs: this.#loaded?.inputs ?? {},
@@ -251,6 +280,7 @@ export class RunSession implements Decidable {
       decisions: offered(this),
       ...(this.#sight ? { sight: this.#sight } : {}),
       ...(this.#availability ? { availability: this.#availability } : {}),
+      ...(this.#recovery && { recovery: this.#recovery }),
     }
   }
 
@@ -289,15 +319,19 @@ export class RunSession implements Decidable {
     return { ...this.#view, ...(waiting ? { waiting } : {}), phase: this.phase }
   }
 
-  get #title(): string {
+  get title(): string {
     return this.#loaded?.program.title ?? this.#info.workflowType
   }
 
   #refresh(): void {
     setCurrentDetails(
       checklist({
-        title: this.#title,
+        title: this.title,
         view: this.#viewNow,
+        by: this.requester,
+        reason: memoOf().reason,
+        reportUrl: this.#loaded?.reportUrl,
+        recovery: this.#recovery && recoveryLines(this.#recovery),
         ...(this.#pause ? { pausedBy: this.#pause.by } : {}),
         ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
         ...(this.#outcome !== undefined && { outcome: this.#outcome }),
@@ -337,7 +371,7 @@ function answer(name: QueryName, description: string, handler: () => unknown): v
   setHandler(defineQuery<unknown>(name), handler, { description })
 }
 
-const longestMessage = 1000
+const longestMessage = 4000
 const longestKeyword = 200
 
 const attributes = {

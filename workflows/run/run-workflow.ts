@@ -1,4 +1,4 @@
-import { CancelledFailure } from '@temporalio/common'
+import { ActivityFailure, CancelledFailure } from '@temporalio/common'
 import {
   allHandlersFinished,
   CancellationScope,
@@ -9,13 +9,17 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import type { Availability } from '../../dsl/inventory/availability.ts'
+import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { requireSameCluster } from './as-planned.ts'
 import { type Monitor, startMonitor } from './monitor.ts'
 import type { LoadedRun, LoadRequest, RunResult } from '../contract/run-api.ts'
 import { withSteps } from './during.ts'
-import { asEndFailure, failure } from './end-failure.ts'
+import { announceWaits, withEndAnnounced } from './announce.ts'
+import { openChatRefusals } from './chat-refusals.ts'
+import { failure } from './end-failure.ts'
+import { type SplitInput, takeOptions } from './run-options.ts'
 import { canBeHandedOver } from './history.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
@@ -48,8 +52,17 @@ export interface Carried {
 type LoadActivities = { readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun> }
 
 const { 'quorate.load': load } = proxyActivities<LoadActivities>({
+  summary: 'read the runbook and check the input',
   startToCloseTimeout: '30s',
   retry: { initialInterval: '500ms', maximumInterval: '10s', nonRetryableErrorTypes: ['InputError'] },
+})
+
+type RecoveryActivities = { readonly 'quorate.recovery': (key: string) => Promise<Recovery | null> }
+
+const { 'quorate.recovery': readRecovery } = proxyActivities<RecoveryActivities>({
+  summary: 'read the figures of the recovery from the record',
+  startToCloseTimeout: '30s',
+  retry: { maximumAttempts: 2 },
 })
 
 /**
@@ -63,11 +76,7 @@ export async function runWorkflow(input?: Json, carried?: Carried): Promise<RunR
   session.openQueries()
   openUpdates(session)
   CancellationScope.current().cancelRequested.catch(() => session.cancel())
-  try {
-    return await CancellationScope.nonCancellable(() => run(session, input, before))
-  } catch (error) {
-    throw asEndFailure(error)
-  }
+  return CancellationScope.nonCancellable(() => withEndAnnounced(session, () => run(session, input, before)))
 }
 
 async function run(
@@ -75,10 +84,17 @@ async function run(
   input: Json | undefined,
   before: Carried | undefined,
 ): Promise<RunResult> {
+  const given = takeOptions(input)
   const override = overrideOf()
-  const carried = before ?? (await firstCarried(session, input))
+  const carried = before ?? (await firstCarried(session, given))
   session.loaded(carried.loaded, carried.cluster)
   keepEvidence(session, carried.loaded)
+  const { announces, plan, recovers } = carried.loaded
+  if (plan !== undefined) upsertMemo({ plan })
+  if (announces !== undefined) {
+    void announceWaits(session, announces)
+    openChatRefusals(session)
+  }
   const lock = await lockOf(session, carried, before !== undefined)
   if (before === undefined) await asPlanned(session, lock)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
@@ -86,16 +102,28 @@ async function run(
   const measured = monitor && (await monitor.end())
   if (measured) session.measured(withSteps(measured, session.status().view.steps))
   await release(lock)
-  await condition(() => allHandlersFinished() && session.written)
+  if (recovers) await noteRecovery(session)
+  await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
 }
 
-async function firstCarried(session: RunSession, input: Json | undefined): Promise<Carried> {
-  const { by, reason } = memoOf()
+/** The figures come from the record, so that they are the same everywhere. Without them the run ends all the same. */
+async function noteRecovery(session: RunSession): Promise<void> {
+  try {
+    const recovery = await readRecovery(session.identity.key)
+    if (recovery) session.recovered(recovery)
+  } catch (error) {
+    if (!(error instanceof ActivityFailure)) throw error
+  }
+}
+
+async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
+  const { by, reason, override } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
-    inputs: input ?? {},
+    ...given,
+    ...(override !== undefined && { overrides: true }),
     run: { id, key },
     ...(by !== undefined && { by }),
     ...(reason !== undefined && { reason }),
@@ -196,7 +224,7 @@ async function goOn(
     })
   if (!monitor) return continued(undefined)
   const measured = await monitor.end()
-  const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.written
+  const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
   if (asked) return monitor.again(measured)
   await continued(measured)
 }
@@ -229,6 +257,7 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
       failed: count('failed'),
     },
     ...(session.availability ? { availability: session.availability } : {}),
+    ...(session.recovery && { recovery: session.recovery }),
     ...(overrides !== undefined && { overrides }),
   }
 }

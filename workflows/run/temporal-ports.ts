@@ -12,7 +12,8 @@ import { stepFailure } from './activity-failure.ts'
 import { RunCancelled, StepFailure } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
-import type { NotifyRequest } from '../contract/run-api.ts'
+import type { NotifyRequest } from '../contract/notices.ts'
+import { notifying } from './announce.ts'
 import type {
   ActionCall,
   ActionRequest,
@@ -149,7 +150,7 @@ export class TemporalPorts implements Ports {
       if (this.#stays && before === 'step' && !state.rollback && historyIsFull())
         throw new StepFailure('refused', noRoom)
       if (beside || !this.mustContinueAsNew()) return
-      await condition(() => allHandlersFinished() && session.written)
+      await condition(() => allHandlersFinished() && session.settled)
       if (!session.paused && !session.cancelRequested) await goOn(state)
     }
   }
@@ -191,11 +192,6 @@ export function requestOf(run: RunIdentity, call: ActionCall): ActionRequest {
 
 const noRoom =
   'The results of this run are larger (2 MiB) than Temporal accepts for a new execution, and the history of this one is nearly full. The remaining room is for a rollback. Abort the run and start another one for the rest, or roll back. Steps without an id keep no results.'
-
-const notifying = {
-  startToCloseTimeout: '1m',
-  retry: { initialInterval: '500ms', maximumAttempts: 3 },
-} as const
 
 /** The worker enforces the timeout of an action itself. The server's timeout is longer, and only for dead workers. */
 export const graceMs = 15_000

@@ -104,7 +104,7 @@ test('the error of a failed job contains the end of its output, and a retry runs
   const error = await failure(host().job('twice', command))
   expect(error).toMatchObject({
     name: 'ActionError',
-    message: expect.stringMatching(/Job twice on a ended with exit code 4; .*broken/),
+    message: expect.stringMatching(/^broken\. The job on a ended with exit code 4; its output is in /),
   })
   writeFileSync(inHome('fixed'), '')
   expect((await host().job('twice', command)).code).toBe(0)
@@ -206,7 +206,7 @@ test('the outcome of a vanished job is unknown, and the next call runs the job a
   process.kill(-Number(read(ofJob('lost', '1/pid')).split(' ')[0]), 'SIGKILL')
   expect(await running).toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/Job lost on a vanished/),
+    message: expect.stringMatching(/^The job on a vanished/),
   })
   expect((await host().job('lost', command)).code).toBe(0)
   expect(starts('lost')).toBe(2)
@@ -261,7 +261,7 @@ test('the outcome is unknown if the host stays unreachable', async () => {
   await proxy.close()
   expect(await running).toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/may be running on a.*refused/),
+    message: expect.stringMatching(/^a was unreachable .*refused.*may be running there/),
   })
 })
 

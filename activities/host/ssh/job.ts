@@ -53,18 +53,17 @@ export class JobFailed extends ActionError {
 export async function runJob(host: JobHost, request: JobRequest, options: JobOptions): Promise<Exited> {
   const end = await watchToEnd(host, request, options)
   if (end.kind === 'ended' && end.code === 0) return exited(end)
-  const where = `Job ${request.key} on ${host.name}`
   const dir = `${jobsDirectory(host)}/${jobDirectory(request.key)}${end.apart ? `@${host.name}` : ''}/${end.n}`
   await markFailure(host, request, dir)
   if (end.kind === 'lost') {
     throw new UnknownOutcomeError(
-      `${where} vanished: its process was killed or the host restarted, and there is no exit code. ` +
+      `The job on ${host.name} vanished: its process was killed or the host restarted, and there is no exit code. ` +
         `Check what it did (its output is in ${dir}), then retry.${tailOf(end.stderr)}`,
     )
   }
   const said = redactedEnd(end.stderr.trim() || end.stdout, 2000)
   throw new JobFailed(
-    `${where} ended with exit code ${end.code}; its output is in ${dir}.${tailOf(said)}${whyFull(said)}`,
+    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)} `}The job on ${host.name} ended with exit code ${end.code}; its output is in ${dir}.`,
     end,
     said,
   )
@@ -128,8 +127,7 @@ async function watchToEnd(host: JobHost, request: JobRequest, options: JobOption
     } catch (error) {
       if (error instanceof NotKept) throw error
       if (error instanceof UnknownOutcomeError && options.signal?.aborted !== true) throw error
-      if (options.signal?.aborted === true)
-        throw stoppedWaiting(host, request, error, maybeStarted || wasSent(error))
+      if (options.signal?.aborted === true) throw stoppedWaiting(host, error, maybeStarted || wasSent(error))
       maybeStarted ||= error instanceof ConnectionLost && error.sent
       awaySinceMs ??= Date.now()
       if (!maybeStarted && !(error instanceof ConnectionLost)) throw error
@@ -150,21 +148,19 @@ function wasSent(error: unknown): boolean {
   return !(error instanceof ActionError || error instanceof InputError)
 }
 
-function stoppedWaiting(host: JobHost, request: JobRequest, cause: unknown, maybeStarted: boolean): unknown {
+function stoppedWaiting(host: JobHost, cause: unknown, maybeStarted: boolean): unknown {
   if (!maybeStarted && !(cause instanceof UnknownOutcomeError)) return cause
   return new UnknownOutcomeError(
-    `Stopped waiting for job ${request.key} on ${host.name}. The job continues there, and a retry attaches to it.`,
+    `Stopped waiting for the job on ${host.name}. The job continues there, and a retry attaches to it.`,
     { cause },
   )
 }
 
 function gaveUp(host: JobHost, request: JobRequest, cause: unknown, maybeStarted: boolean): Error {
   const why = messageOf(cause)
-  if (!maybeStarted)
-    return new ActionError(`Job ${request.key} was not started on ${host.name}: ${why}`, { cause })
+  if (!maybeStarted) return new ActionError(`${why} The job was not started on ${host.name}.`, { cause })
   return new UnknownOutcomeError(
-    `Job ${request.key} may be running on ${host.name}, which was unreachable for ` +
-      `${request.reconnectMs / 1000} s: ${why} A retry attaches to it.`,
+    `${host.name} was unreachable for ${request.reconnectMs / 1000} s: ${why} The job may be running there, and a retry attaches to it.`,
     { cause },
   )
 }
@@ -188,11 +184,11 @@ async function watchOnce(
     const end = state.end()
     const notKept = ran.code === cannotKeep || ran.code === claimFailed
     if (end !== undefined || (state.attached && !notKept) || ran.code === stdinIncomplete) return end
-    const message = `Job ${request.key} could not be started on ${host.name}: ${startFailure(host, ran)}`
+    const message = `The job could not be started on ${host.name}: ${startFailure(host, ran)}`
     throw notKept ? new NotKept(message) : new ActionError(message)
   } catch (error) {
     if (state.attached && options.signal?.aborted === true) {
-      throw new UnknownOutcomeError(`Stopped waiting for job ${request.key} on ${host.name}.`, {
+      throw new UnknownOutcomeError(`Stopped waiting for the job on ${host.name}.`, {
         cause: error,
       })
     }

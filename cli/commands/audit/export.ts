@@ -3,7 +3,7 @@ import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { recordFlag, withRecord } from '../../record.ts'
+import { recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
@@ -12,7 +12,8 @@ export const exportCommand: Command = {
   details: `Prints the events of each run in order, each with its "hash", then a line with the "checkpoint" that seals them.
 To continue later, pass the number "n" of your last checkpoint as --after: no event is repeated or missing.
 A run is printed once it is sealed, some seconds after its end.
-\`quorate audit report --format bundle\` writes one run as a file.`,
+\`quorate audit report --format bundle\` writes one run as a file.
+A run that somebody changed is named on stderr, and the exit code is 1.`,
   flags: {
     after: { type: 'string', value: 'N', help: 'continue after this checkpoint' },
     follow: { type: 'boolean', help: 'continue with runs that end later, until Ctrl-C' },
@@ -25,12 +26,16 @@ A run is printed once it is sealed, some seconds after its end.
       let after = Number(flags.text('after') ?? 0)
       if (!Number.isInteger(after) || after < 0)
         throw new UsageError('--after needs the number of a checkpoint, such as 12.')
+      let changed = false
       for (;;) {
         for await (const line of linesAfter(store, after)) {
           terminal.out(line.text)
-          after = line.n ?? after
+          if (line.checkpoint === undefined) continue
+          const { n, run } = line.checkpoint
+          after = n
+          if (sayIfChanged(terminal, await verifyRecorded(store, run)) !== exitCodes.done) changed = true
         }
-        if (!flags.on('follow')) return exitCodes.done
+        if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)
       }
     }),
@@ -40,8 +45,8 @@ const FOLLOW_MS = 2000
 
 interface Line {
   readonly text: string
-  /** The number of the checkpoint, if the line is one. */
-  readonly n?: number
+  /** Set if the line is a checkpoint. */
+  readonly checkpoint?: Checkpoint
 }
 
 /** Yields, for each later checkpoint, the events that only this one covers, then the checkpoint itself. */
@@ -52,7 +57,7 @@ async function* linesAfter(store: Archive, after: number): AsyncGenerator<Line> 
     covered.set(checkpoint.run, Math.max(from, checkpoint.seq))
     if (checkpoint.n <= after) continue
     yield* eventsOf(store, checkpoint, from)
-    yield { text: `{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`, n: checkpoint.n }
+    yield { text: `{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`, checkpoint }
   }
 }
 

@@ -1,11 +1,14 @@
-import { outcomeLabel, outcomes } from '../../../audit/report/words.ts'
-import type { RunQuery, RunRow } from '../../../audit/record/store.ts'
+import { outcomeLabel, outcomes, sealText } from '../../../audit/report/words.ts'
+import type { ListedRun } from '../../../audit/report/listed.ts'
+import type { RunQuery } from '../../../audit/record/store.ts'
+import { recoveryInShort } from '../../../dsl/inventory/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/text/duration.ts'
 import { type Command, type Flags, type FlagSpec, unknownName } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { roomIn, table } from '../../view/table.ts'
+import { plainLine } from '../../view/terminal.ts'
 
 const filterFlags: Readonly<Record<string, FlagSpec>> = {
   cluster: { type: 'string', value: 'CLUSTER', help: 'runs on this cluster' },
@@ -41,20 +44,19 @@ export const list: Command = {
       const { flags, terminal, positionals } = invocation
       const limit = limitOf(flags, 20)
       const [text] = positionals
-      const { runs, total } = await store.runs({ ...queryOf(flags), limit, ...(text ? { text } : {}) })
+      const { runs: rows, total } = await store.runs({ ...queryOf(flags), limit, ...(text ? { text } : {}) })
+      const { examineRuns } = await import('../../../audit/report/listed.ts')
+      const runs = await examineRuns(store, rows)
       if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
       else if (total === 0) terminal.out('No such run is on record.')
       else {
-        terminal.out(
-          table(
-            ['RUN', 'CLUSTER', 'ENDED', 'BEGAN', 'TOOK', 'BY', 'SEALED'],
-            runs.map(rowOf),
-            roomIn(terminal),
-          ),
-        )
+        terminal.out(listText(runs, roomIn(terminal)))
         if (total > runs.length) terminal.err(`${total - runs.length} more. Use --limit or more filters.`)
       }
-      return exitCodes.done
+      const changed = runs.filter((run) => run.changed).map(({ workflow }) => plainLine(workflow))
+      if (changed.length === 0) return exitCodes.done
+      terminal.err(`WRONG: the record of ${changed.join(', ')} was changed. See \`quorate audit verify\`.`)
+      return exitCodes.failed
     }),
 }
 
@@ -73,12 +75,27 @@ function queryOf(flags: Flags): RunQuery {
   return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined))
 }
 
-const rowOf = ({ workflow, began, ended, beganMs, events, sealed, hold }: RunRow): readonly string[] => [
-  workflow,
-  began?.cluster ?? '',
-  ended === undefined ? 'open' : outcomeLabel(ended.outcome).word,
-  momentText(beganMs),
-  ended === undefined ? '' : elapsed(ended.endedMs - ended.startedMs),
-  began?.by ?? '',
-  `${sealed === events ? 'yes' : sealed === 0 ? 'not yet' : 'in part'}${hold === undefined ? '' : ', held'}`,
-]
+/** The figures of a recovery follow its row. */
+function listText(runs: readonly ListedRun[], columns: number): string {
+  const heads = ['RUN', 'CLUSTER', 'ENDED', 'BEGAN', 'TOOK', 'BY', 'SEALED']
+  return table(heads, runs.map(rowOf), columns)
+    .split('\n')
+    .flatMap((line, at) => {
+      const recovery = runs[at - 1]?.recovery
+      return recovery ? [line, `  ${recoveryInShort(recovery)}`] : [line]
+    })
+    .join('\n')
+}
+
+function rowOf(run: ListedRun): readonly string[] {
+  const { workflow, began, ended, beganMs, hold } = run
+  return [
+    workflow,
+    began?.cluster ?? '',
+    ended === undefined ? 'open' : outcomeLabel(ended.outcome).word,
+    momentText(beganMs),
+    ended === undefined ? '' : elapsed(ended.endedMs - ended.startedMs),
+    began?.by ?? '',
+    `${sealText(run)}${hold === undefined ? '' : ', held'}`,
+  ]
+}

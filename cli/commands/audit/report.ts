@@ -4,8 +4,7 @@ import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Report } from '../../../audit/report/model.ts'
 import { type Command, type Invocation, unknownName, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
-import { findRecorded, recordFlag, withRecord } from '../../record.ts'
+import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
 import { trustFlags, trustOf } from './verify.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
@@ -14,13 +13,14 @@ type Trust = Awaited<ReturnType<typeof trustOf>>
 
 export const report: Command = {
   name: 'audit report',
-  usage: 'RUN [--format html|md|json|bundle] [--out FILE] [--key FILE] [--anchors FILE]',
+  usage: 'RUN [--format html|md|json|bundle] [--full] [--out FILE] [--key FILE] [--anchors FILE]',
   summary: 'verify a run and write a report about it',
-  details: `html is a single file without scripts, for mail and print. md is for tickets, json for programs. A bundle contains
+  details: `html is a single file without scripts, for mail and print. md begins with a page for a ticket. json is for programs. A bundle contains
 everything on record about the run, and \`quorate audit verify FILE\` checks it anywhere. Without --out, md and json go
 to stdout, the others to RUN.html and RUN.quorate-audit. Exit code 1 means that somebody changed the record of the run.`,
   flags: {
     format: { type: 'string', value: 'FORMAT', help: 'html, md, json or bundle (default md)' },
+    full: { type: 'boolean', help: 'for md: also show the commands of steps that succeeded' },
     out: { type: 'string', short: 'o', value: 'FILE', help: 'write the report to this file' },
     ...trustFlags,
     ...recordFlag,
@@ -54,7 +54,7 @@ async function bundle(store: Archive, run: string, out: string, { terminal }: In
   const { writeBundle } = await import('../../../audit/verify/bundle.ts')
   await writeBundle(store, run, out)
   terminal.err(`Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`.`)
-  return exitCodes.done
+  return sayIfChanged(terminal, await verifyRecorded(store, run))
 }
 
 interface Wanted {
@@ -67,29 +67,27 @@ interface Wanted {
 async function written(
   { store, run, format, trust }: Wanted,
   out: string | undefined,
-  { terminal }: Invocation,
+  { terminal, flags }: Invocation,
 ) {
-  const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
   const { everything, readable, readReport } = await import('../../../audit/report/build.ts')
-  const verification = await verifyRun(store, run, trust)
+  const verification = await verifyRecorded(store, run, trust)
   const read = await readReport(store, run, {
     verification,
     limits: format === 'json' ? everything : readable,
   })
   if (read === undefined) throw new UsageError(`There is no run ${run} on record.`)
-  const text = await textOf(format, read)
+  const text = await textOf(format, read, flags.on('full'))
   if (out === undefined) terminal.out(text.trimEnd())
   else {
     await writeFile(out, text, { mode: 0o600 })
     terminal.err(`Written to ${resolve(out)}.`)
   }
-  for (const { message } of verification.wrong) terminal.err(`WRONG: ${message}`)
-  return verification.ok ? exitCodes.done : exitCodes.failed
+  return sayIfChanged(terminal, verification)
 }
 
-async function textOf(format: Wanted['format'], report: Report): Promise<string> {
+async function textOf(format: Wanted['format'], report: Report, full: boolean): Promise<string> {
   if (format === 'json') return (await import('../../../audit/report/json.ts')).jsonReport(report)
   if (format === 'md')
-    return (await import('../../../audit/report/markdown.ts')).markdownReport(report, Date.now())
+    return (await import('../../../audit/report/markdown.ts')).markdownReport(report, Date.now(), { full })
   return (await import('../../../audit/report/html.ts')).htmlReport(report, Date.now())
 }

@@ -1,17 +1,21 @@
 import { describe } from '../../../audit/report/event-line.ts'
-import type { AuditEvent } from '../../../audit/record/event.ts'
-import type { Command } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
-import { findRecorded, recordFlag, withRecord } from '../../record.ts'
+import { commandText } from '../../../audit/report/lines.ts'
+import { visible } from '../../../audit/report/visible.ts'
+import type { Archive } from '../../../audit/record/archive.ts'
+import type { AuditEvent, Output } from '../../../audit/record/event.ts'
+import { type Command, type Invocation, unknownName } from '../../command.ts'
+import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
 
 export const show: Command = {
   name: 'audit show',
-  usage: 'RUN [--all]',
+  usage: 'RUN [--host HOST] [--full] [--all]',
   summary: 'list the recorded events of a run',
   details: `RUN is an ID or a part of one. The start of an action is shown only if its end is missing; --all shows both.
---json prints each event on a line, exactly as it was hashed.`,
+--json prints each event on a line, exactly as it was hashed. Exit code 1 means that somebody changed the record of the run.`,
   flags: {
+    host: { type: 'string', value: 'HOST', help: 'only the events of this host' },
+    full: { type: 'boolean', help: 'also show each script and its output' },
     all: { type: 'boolean', help: 'also show the start of each action' },
     ...recordFlag,
   },
@@ -20,27 +24,56 @@ export const show: Command = {
     withRecord(invocation, async (store) => {
       const { flags, terminal, positionals } = invocation
       const { run } = await findRecorded(store, positionals[0] ?? '')
-      if (flags.on('json')) {
-        for await (const { text } of store.events(run)) terminal.out(text)
-        return exitCodes.done
-      }
-      const begun: AuditEvent[] = []
-      const line = (event: AuditEvent): void => terminal.out(lineOf(event, terminal.colour))
-      for await (const { event } of store.events(run)) {
-        if (flags.on('all') || !event.name.endsWith('.begun')) {
-          const at = begun.findIndex((one) => isEndOf(one, event))
-          if (at >= 0) begun.splice(at, 1)
-          line(event)
-        } else begun.push(event)
-      }
-      if (begun.length > 0) {
-        terminal.out('')
-        terminal.out('Started, but no end is on record:')
-        begun.forEach(line)
-      }
-      return exitCodes.done
+      const events = eventsOf(store, run, flags.text('host'))
+      if (flags.on('json')) for await (const { text } of events) terminal.out(text)
+      else await printEvents(events, invocation)
+      return sayIfChanged(terminal, await verifyRecorded(store, run))
     }),
 }
+
+/** Throws `UsageError` if the run has no event of the host. */
+async function* eventsOf(store: Archive, run: string, host: string | undefined) {
+  const hosts = new Set<string>()
+  for await (const stored of store.events(run)) {
+    if (stored.event.host !== undefined) hosts.add(stored.event.host)
+    if (host === undefined || stored.event.host === host) yield stored
+  }
+  if (host !== undefined && !hosts.has(host)) throw unknownName('host in this run', host, [...hosts])
+}
+
+async function printEvents(
+  events: ReturnType<typeof eventsOf>,
+  { flags, terminal }: Invocation,
+): Promise<void> {
+  const begun: AuditEvent[] = []
+  const print = (event: AuditEvent): void => {
+    terminal.out(lineOf(event, terminal.colour))
+    if (flags.on('full')) for (const line of commandLines(event)) terminal.out(`    ${line}`)
+  }
+  for await (const { event } of events) {
+    if (flags.on('all') || !event.name.endsWith('.begun')) {
+      const at = begun.findIndex((one) => isEndOf(one, event))
+      if (at >= 0) begun.splice(at, 1)
+      print(event)
+    } else begun.push(event)
+  }
+  if (begun.length === 0) return
+  terminal.out('')
+  terminal.out('Started, but no end is on record:')
+  begun.forEach(print)
+}
+
+function commandLines({ data }: AuditEvent): readonly string[] {
+  if (!('argv' in data)) return []
+  const outputs =
+    'stdout' in data ? [outputText('stdout', data.stdout), outputText('stderr', data.stderr)] : []
+  return visible([`$ ${commandText(data)}`, ...outputs.filter(Boolean)].join('\n')).split('\n')
+}
+
+const outputText = (name: string, { head, tail, bytes }: Output): string =>
+  head === ''
+    ? ''
+    : `${name}:\n${head.trimEnd()}${tail === '' ? '' : `\n… (${bytes} bytes in all) …\n${tail.trimEnd()}`}`
 
 /** Returns true if `event` is the end of the action that `begun` started. Only the last part of their IDs differs. */
 function isEndOf(begun: AuditEvent, event: AuditEvent): boolean {

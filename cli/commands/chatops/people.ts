@@ -5,13 +5,18 @@ import { listed } from '../../../dsl/text/near.ts'
 import { type Command, type Invocation, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, positiveDurationOf } from '../../flag-values.ts'
-import { lastingDirectory } from '../../home.ts'
+import { joinedUp, lastingDirectory } from '../../home.ts'
 import { setting } from '../../setting.ts'
 import { roomIn, table } from '../../view/table.ts'
 
 /** Returns the database of the gateways on this machine. */
 export const chatStoreFile = (environment: NodeJS.ProcessEnv): string =>
-  join(lastingDirectory(environment), 'chatops.db')
+  join(
+    setting(environment, 'QUORATE_STATE') ??
+      joinedUp(environment)?.chat?.state ??
+      lastingDirectory(environment),
+    'chatops.db',
+  )
 
 async function withStore<Answer>(
   { environment }: Invocation,

@@ -1,0 +1,183 @@
+import type { Availability, RequestStats } from '../../dsl/inventory/availability.ts'
+import { type Recovery, type RecoverySource, takesWrites } from '../../dsl/inventory/recovery.ts'
+import { recordOf } from '../../dsl/text/json.ts'
+import type { AuditEvent } from '../record/event.ts'
+import { momentOf } from './attempts.ts'
+import {
+  type LostSurvey,
+  lostSurveyIn,
+  memberHosts,
+  snapshotLoss,
+  surveyedMembers,
+  survivorLoss,
+} from './survey.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** Follows a recovery through its events. A run is a recovery if one of its surveys found the quorum lost. */
+export class RecoveryCollector {
+  #first: { readonly survey: LostSurvey; readonly atMs: number } | undefined
+  #latest: LostSurvey | undefined
+  /** The last time at which no write was possible. It stops when etcd is started. */
+  #downMs = 0
+  #started = false
+  #writableMs = Infinity
+  #apiReadyMs: number | undefined
+  /** The inputs of the actions that have begun, by step. */
+  readonly #inputs = new Map<string, Fields>()
+  #snapshot: { readonly host: unknown; readonly path: unknown } | undefined
+  #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
+  #source: RecoverySource | undefined
+  /** The attempts to put that data in place, without those that are known to have had no effect. */
+  #placed = 0
+
+  add(event: AuditEvent): void {
+    const { action = '', step = '' } = event
+    const atMs = momentOf(event)
+    if ('writableAt' in event.data) this.#writable(Date.parse(event.data.writableAt ?? ''))
+    if (action === 'survivor.force' || action === 'etcd.restore')
+      this.#placed += attemptCounts[event.name] ?? 0
+    if (event.name === 'action.begun') {
+      this.#inputs.set(step, recordOf(event.data.with))
+      this.#begun(action, event.data.undo, atMs, recordOf(event.data.with))
+    } else if (event.name === 'action.done' || event.name === 'action.found') {
+      this.#done(action, this.#inputs.get(step) ?? {}, recordOf(event.data.output), atMs)
+      this.#inputs.delete(step)
+    }
+  }
+
+  /** `now` describes the cluster at the last look. */
+  recovery(now: string, availability: Availability | undefined): Recovery | undefined {
+    if (this.#first === undefined) return undefined
+    const { survey, atMs } = this.#first
+    const probedMs = availability?.writes.firstMs ?? 0
+    const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
+    return {
+      wrong: statesOf(survey),
+      unproven: (survey.verdict ?? (survey.hosts.every((host) => host.reachable) ? 'yes' : '')) !== 'yes',
+      stopped: { earliestMs: lastBackupMs(survey, atMs), latestMs: atMs },
+      leaderLost: leaderLostIn(survey),
+      resumed: { earliestMs: this.#downMs, latestMs: latestMs === Infinity ? undefined : latestMs },
+      apiReadyMs: this.#apiReadyMs,
+      source: this.#placed > 0 ? this.#source : undefined,
+      now,
+    }
+  }
+
+  #writable(atMs: number): void {
+    if (this.#first !== undefined && atMs < this.#writableMs) this.#writableMs = atMs
+  }
+
+  #begun(action: string, undo: boolean, atMs: number, input: Fields): void {
+    if (this.#first === undefined) return
+    if (!this.#started && this.#writableMs === Infinity && action.startsWith('service.start')) {
+      this.#started = true
+      this.#downMs = atMs
+    }
+    // The data may be in place although the action has no end on record.
+    if (action === 'survivor.force' && !undo) this.#source = this.#survivor?.source
+    if (action === 'etcd.restore' && !undo) this.#source = this.#restored(numberIn(input['revision']))
+  }
+
+  #done(action: string, input: Fields, output: Fields, atMs: number): void {
+    const survey = lostSurveyIn(action, output)
+    if (survey !== undefined) {
+      this.#first ??= { survey, atMs }
+      this.#latest = survey
+      if (!this.#started) this.#downMs = atMs
+    }
+    if (action === 'etcd.probe.write' || takesWrites(output)) this.#writable(atMs)
+    if (action === 'kubernetes.inspect' && this.#started && output['apiServersReady'] === true)
+      this.#apiReadyMs ??= atMs
+    if (action === 'snapshot.distribute') this.#snapshot = { host: input['host'], path: input['path'] }
+    if (action === 'survivor.try') this.#tried(String(input['host']), output)
+    if (this.#source === undefined) return
+    if (action === 'dir.deactivate') this.#source = { ...this.#source, undone: true }
+    if (action === 'kubernetes.lost') this.#source = { ...this.#source, objects: objectsIn(output) }
+  }
+
+  #tried(host: string, { revision, path }: Fields): void {
+    if (this.#latest === undefined) return
+    const member = this.#latest.hosts.find((one) => one.host === host)?.member
+    const place = `${member ?? 'a member'} on ${host}`
+    const loss = survivorLoss(this.#latest, host)
+    const source = { kind: 'survivor', place, revision: numberIn(revision), undone: false, ...loss } as const
+    this.#survivor = { source, copy: path }
+  }
+
+  /** A survivor that gets a new identity is restored from a snapshot of its data. */
+  #restored(revision: number | undefined): RecoverySource | undefined {
+    if (this.#latest === undefined) return undefined
+    const { host = '?', path = '?' } = this.#snapshot ?? {}
+    if (this.#survivor !== undefined && this.#survivor.copy === path) return this.#survivor.source
+    const backup = this.#latest.backups.find((one) => one.host === host && one.path === path)
+    return {
+      kind: 'snapshot',
+      place: `${String(host)}:${String(path)}`,
+      revision,
+      takenMs: numberIn(Date.parse(backup?.takenAt ?? '')),
+      undone: false,
+      ...snapshotLoss(this.#latest, revision, backup),
+    }
+  }
+}
+
+const attemptCounts: Readonly<Partial<Record<AuditEvent['name'], number>>> = {
+  'action.begun': 1,
+  'action.failed': -1,
+  'action.refused': -1,
+}
+
+const numberIn = (value: unknown): number | undefined =>
+  typeof value === 'number' && Number.isFinite(value) ? value : undefined
+
+function statesOf(survey: LostSurvey): Recovery['wrong'] {
+  const members = surveyedMembers(survey)
+  return [...new Set(members.map(({ why }) => why))].map((state) => ({
+    members: members.filter(({ why }) => why === state).map(({ name }) => name),
+    state,
+  }))
+}
+
+/** A backup is taken only from a healthy member, so the cluster had a quorum then. */
+function lastBackupMs({ backups, clusterId }: LostSurvey, beforeMs: number): number | undefined {
+  const times = backups.filter((one) => one.clusterId === clusterId).map(({ takenAt }) => Date.parse(takenAt))
+  return numberIn(Math.max(...times.filter((ms) => ms <= beforeMs)))
+}
+
+function leaderLostIn(survey: LostSurvey): Recovery['leaderLost'] {
+  return memberHosts(survey)
+    .map(({ member, leaderLostAt }) => ({ member, atMs: Date.parse(leaderLostAt) }))
+    .filter(({ atMs }) => !Number.isNaN(atMs))
+    .toSorted((a, b) => b.atMs - a.atMs)[0]
+}
+
+function objectsIn({ objects, more, revived, moreRevived, why }: Fields): RecoverySource['objects'] {
+  const count = (some: unknown, others: unknown) =>
+    (Array.isArray(some) ? some.length : 0) + (numberIn(others) ?? 0)
+  const unseen = revived === undefined ? 'Deleted objects were not compared.' : ''
+  return {
+    lost: count(objects, more),
+    revived: count(revived, moreRevived),
+    why: [typeof why === 'string' ? why : '', unseen].filter(Boolean).join(' '),
+  }
+}
+
+/** Released versions left out the time before the first acknowledged request. In a recovery that time is the outage. */
+export function withOutage(measured: Availability): Availability {
+  const { sinceMs, untilMs, notMeasuredMs } = measured
+  const counted = (stats: RequestStats): RequestStats => {
+    const ms = (stats.firstMs ?? untilMs) - sinceMs - notMeasuredMs
+    if (stats.longestGapAtMs !== undefined && stats.longestGapAtMs < (stats.firstMs ?? untilMs)) return stats
+    if (ms <= Math.max(1000, stats.longestGapMs)) return stats
+    const { longestGapDuring: _during, ...others } = stats
+    return {
+      ...others,
+      longestGapMs: ms,
+      longestGapAtMs: sinceMs,
+      unavailableMs: stats.unavailableMs + ms,
+      failuresUncounted: true,
+    }
+  }
+  return { ...measured, writes: counted(measured.writes), reads: counted(measured.reads) }
+}

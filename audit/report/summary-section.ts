@@ -1,0 +1,105 @@
+import { availabilityLines } from '../../dsl/inventory/availability.ts'
+import { lossWording, recoveryFacts, type Wording, wordingText } from '../../dsl/inventory/recovery.ts'
+import { nowText } from './cluster.ts'
+import {
+  aside,
+  code,
+  items,
+  label,
+  message,
+  own,
+  paragraph,
+  phrase,
+  type Section,
+  terms,
+  type Text,
+  time,
+} from './content.ts'
+import type { AnswerOfPerson, Report } from './model.ts'
+import { lasted } from './times.ts'
+import { gapText, outcomeLabel, verificationLabel } from './words.ts'
+
+/** The first screen of a report, and the page for a ticket. */
+export function summarySection(report: Report): Section {
+  const { answer, verification } = report
+  const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
+  const duration = own(lasted(endedMs - startedMs))
+  return {
+    id: 'request',
+    title: 'Summary',
+    blocks: [
+      paragraph(
+        [
+          phrase`${by ?? own('An unknown person')} started “${title ?? runbook ?? workflow}”`,
+          cluster && phrase` on ${cluster}`,
+          phrase` at ${time(startedMs)}. `,
+          outcome === 'open'
+            ? phrase`The last event on record came ${duration} later.`
+            : phrase`The run ended after ${duration}.`,
+        ],
+        'lead',
+      ),
+      answer.message !== '' && {
+        kind: 'box',
+        tone: outcomeLabel(outcome).tone,
+        blocks: [message(answer.message)],
+      },
+      terms(
+        ['Outcome', label(outcomeLabel(outcome))],
+        ['Reason given', reason ?? own('none')],
+        ...factsOf(report),
+        ['Availability', availability && items(availabilityLines(availability))],
+        ['Decided', decided(report)],
+        ['Run ID', code(workflow)],
+        ['Verification', label(verificationLabel(verification))],
+      ),
+    ],
+  }
+}
+
+function factsOf({ answer, cluster, recovery }: Report): readonly (readonly [string, Text])[] {
+  if (recovery === undefined)
+    return [
+      ['Losses', items(answer.lost) || own('none on record')],
+      ['Longest write gap', gapText(answer)],
+      ['Cluster now', nowText(cluster)],
+    ]
+  return [
+    ...recoveryFacts(recovery).map(([name, wording]) => [name, wordingIn(wording)] as const),
+    ['Also', items(answer.lost.filter((text) => text !== wordingText(lossWording(recovery))))],
+  ]
+}
+
+const wordingIn = (wording: Wording): Text =>
+  wording.map((part) => (typeof part === 'string' ? own(part) : part.quoted))
+
+const mostDecisions = 5
+
+function decided({ decisions }: Report): Text {
+  const answers = decisions.flatMap(({ summary, answers: all }) => all.map((one) => ({ summary, ...one })))
+  const accepted = answers.filter((one) => one.accepted)
+  const [more, refused] = [accepted.length - mostDecisions, answers.length - accepted.length]
+  return (
+    items([
+      ...accepted
+        .slice(0, mostDecisions)
+        .map(({ summary, ...one }) => [
+          phrase`${one.by}: ${one.decision}`,
+          summary && phrase` “${summary}”`,
+          one.comment && phrase`, with the comment “${one.comment}”`,
+          originOf(one),
+        ]),
+      ...(more > 0 ? [phrase`${more} more under “Decisions”`] : []),
+      ...(refused > 0 ? [phrase`${refused} refused, see “Decisions”`] : []),
+    ]) || own('nothing')
+  )
+}
+
+/** When and how a decision came, and whether anything proves the name in it. */
+export const originOf = ({ atMs, door, identity, signer }: AnswerOfPerson): Text =>
+  aside(
+    time(atMs),
+    phrase`through ${door}`,
+    identity,
+    signer ? phrase`signed by ${signer}` : own('not signed'),
+  )

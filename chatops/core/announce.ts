@@ -1,0 +1,91 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describeRun, listRuns, type RunSummary } from '../../client/run.ts'
+import { fits } from '../../dsl/inventory/select-clusters.ts'
+import { messageOf } from '../../dsl/text/text.ts'
+import { endMessage, runMessage } from '../message/run-message.ts'
+import type { Follower } from './follow.ts'
+import type { GatewayParts } from './gateway-parts.ts'
+import { accountsThatDecide } from './mentions.ts'
+
+const LOOK_EVERY_MS = 2_000
+
+/**
+ * Shows the runs that were started elsewhere in the first room, until the gateway stops: those that people started to change a
+ * cluster, and all that wait or fail. Only clusters count that somebody may look at from a chat room.
+ */
+export async function announceRuns(gateway: GatewayParts, follower: Follower): Promise<void> {
+  const { platform, connection, signal, log, shownRuns, answerWithinMs } = gateway
+  // The key "" has the time of the first start. Older runs are no news.
+  const firstMs = shownRuns.get('') ?? Date.now()
+  shownRuns.put('', firstMs)
+  const busy = new Set<string>()
+  let failure = ''
+  let room: string | undefined
+  const report = (error: unknown): void => {
+    if (!signal.aborted && messageOf(error) !== failure)
+      log(`Runs are not announced: ${(failure = messageOf(error))}`)
+  }
+  while (!signal.aborted) {
+    try {
+      room ??= (await platform.rooms())[0] ?? ''
+      const sinceMs = Math.max(firstMs, Date.now() - answerWithinMs)
+      const runs = [
+        ...(await listRuns(connection, { open: true, limit: 500 })),
+        ...(await listRuns(connection, { open: false, limit: 100 })),
+      ]
+      await follower.started()
+      const shown = new Map(shownRuns.all().map(({ key, value }) => [key, value]))
+      const isNew = ({ id, startedMs, endedMs = Infinity }: RunSummary): boolean =>
+        endedMs >= sinceMs && !busy.has(id) && !follower.follows(id) && (shown.get(id) ?? 0) < startedMs
+      for (const run of runs.filter(isNew)) {
+        busy.add(run.id)
+        void announce(gateway, follower, run, room)
+          .catch(report)
+          .finally(() => busy.delete(run.id))
+      }
+    } catch (error) {
+      report(error)
+    }
+    await sleep(LOOK_EVERY_MS, undefined, { signal }).catch(() => undefined)
+  }
+}
+
+async function announce(
+  gateway: GatewayParts,
+  follower: Follower,
+  listed: RunSummary,
+  room: string,
+): Promise<void> {
+  const { connection, messenger, auditUrl } = gateway
+  // Without search attributes the list does not tell whether a run waits.
+  if (listed.phase !== undefined && !(await isNews(gateway, listed)))
+    return listed.open ? undefined : follower.shown(listed)
+  const run = await describeRun(connection, listed.id)
+  // The cluster of a run is known once it is loaded.
+  if (run.open && (run.status?.run.hash ?? '') === '') return
+  if (!(await isNews(gateway, run))) return run.open ? undefined : follower.shown(run)
+  const key = `${run.id}/announce/${run.status?.run.key ?? run.startedMs}`
+  if (run.open) {
+    const message = runMessage(run)
+    const status = await messenger.post(key, { room }, message, 'news')
+    return follower.follow({ run: run.id, status, place: { room, thread: status } }, message)
+  }
+  await messenger.post(
+    key,
+    { room },
+    endMessage(run, auditUrl, await accountsThatDecide(gateway, run)),
+    'news',
+  )
+  follower.shown(run)
+}
+
+async function isNews(
+  { files }: GatewayParts,
+  { cluster, phase, runbook, by = '' }: RunSummary,
+): Promise<boolean> {
+  const grants = Object.values((await files.policy()).chat ?? {}).filter(({ may }) => may.includes('look'))
+  if (!grants.some(({ clusters }) => cluster === undefined || clusters.some((one) => fits(one, cluster))))
+    return false
+  if (phase !== undefined && ['waiting', 'failed', 'aborted', 'rolledBack'].includes(phase)) return true
+  return !by.startsWith('schedule ') && (await files.programs()).get(runbook)?.effect !== 'read'
+}

@@ -1,0 +1,26 @@
+import type { RunSnapshot } from '../../client/run.ts'
+import { whyNotInChat } from '../../dsl/policy/chat-policy.ts'
+import { mayDecide } from '../../dsl/policy/deciders.ts'
+import type { GatewayParts } from './gateway-parts.ts'
+
+const MOST_MENTIONS = 20
+
+/** The enrolled accounts that may decide on a run's cluster. While it waits, those that may give its first answer. */
+export async function accountsThatDecide(
+  { store, files, platform }: GatewayParts,
+  { cluster, status, open }: RunSnapshot,
+): Promise<readonly string[]> {
+  // A broken policy must not keep a question from being shown.
+  const policy = await files.policy().catch(() => undefined)
+  const { offers: [first] = [], deciders = {} } = (open ? status?.view.waiting : undefined) ?? {}
+  const prefix = `${platform.name}:`
+  return store.people
+    .all()
+    .filter(
+      ({ account, operator }) =>
+        account.startsWith(prefix) && whyNotInChat(policy, operator, 'decide', cluster) === undefined,
+    )
+    .filter(({ operator }) => mayDecide(operator, first && deciders[first]))
+    .map(({ account }) => account.slice(prefix.length))
+    .slice(0, MOST_MENTIONS)
+}

@@ -1,0 +1,47 @@
+import { findRun } from '../../client/run.ts'
+import { messageOf } from '../../dsl/text/text.ts'
+import type { RefusedInChat } from '../../workflows/contract/notices.ts'
+import { parse } from '../message/grammar.ts'
+import type { Gateway } from './gateway-parts.ts'
+import type { ChatEvent } from './platform.ts'
+
+/** A run records no more, and each signal makes its history longer. */
+const MOST_PER_RUN = 50
+const sent = new Map<string, number>()
+
+/** Puts a decision that the gateway refused on the record of its run. Does nothing for other events. Never throws. */
+export async function putRefusalOnRecord(
+  gateway: Gateway,
+  heard: ChatEvent,
+  refusal: Pick<RefusedInChat, 'by' | 'identity' | 'why'>,
+): Promise<void> {
+  const { connection, platform, follower, log } = gateway
+  const meant = decisionIn(gateway, heard)
+  if (meant === undefined) return
+  try {
+    const run = await findRun(connection, meant.run ?? follower.runIn(heard.place))
+    const count = (sent.get(run) ?? 0) + 1
+    if (count > MOST_PER_RUN) return
+    sent.set(run, count)
+    const argument: RefusedInChat = { ...refusal, decision: meant.decision, door: `chat:${platform.name}` }
+    await connection.ask(() => connection.client.workflow.getHandle(run).signal('refused', argument))
+  } catch (error) {
+    log(`The refusal is on the record of no run: ${messageOf(error)}`)
+  }
+}
+
+function decisionIn(
+  { platformStore, questions }: Gateway,
+  heard: ChatEvent,
+): { readonly decision: string; readonly run: string | undefined } | undefined {
+  if (heard.kind === 'form') return undefined
+  if (heard.kind === 'choice') {
+    const question = questions.get(platformStore.keyOf(heard.message) ?? '')
+    return question && { decision: heard.word, run: question.run }
+  }
+  const parsed = parse(heard.text)
+  if (!parsed.ok) return undefined
+  const { command } = parsed
+  if (command.kind === 'decide') return { decision: command.decision, run: command.run }
+  return command.kind === 'cancel' ? { decision: 'cancel', run: command.run } : undefined
+}

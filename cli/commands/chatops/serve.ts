@@ -1,0 +1,135 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Metrics } from '../../../chatops/core/metrics.ts'
+import type { Platform, Rate } from '../../../chatops/core/platform.ts'
+import type { GatewayFiles } from '../../../chatops/core/gateway-files.ts'
+import type { SigningKey } from '../../../client/signing.ts'
+import { bareAddress, pageUrl } from '../../../dsl/text/address.ts'
+import { parseDuration } from '../../../dsl/text/duration.ts'
+import type { Policy } from '../../../dsl/policy/policy.ts'
+import { policyWarnings } from '../../../dsl/policy/policy-warnings.ts'
+import { UsageError } from '../../command.ts'
+import { withConnection } from '../../connection.ts'
+import { positiveDurationOf } from '../../flag-values.ts'
+import { lastingDirectory } from '../../home.ts'
+import { inventoryFile } from '../../files/inventory-file.ts'
+import { cachedRunbooks } from '../../files/runbook-files.ts'
+import { setting } from '../../setting.ts'
+import { chatStoreFile } from './people.ts'
+
+interface Serving {
+  readonly environment: NodeJS.ProcessEnv
+  readonly say: (line: string) => void
+  /** Called once the bot listens, with its name in the policy. */
+  readonly ready: (signer: string) => void
+  readonly signal: AbortSignal
+}
+
+/** Runs the bot until the signal aborts. Throws `UsageError` and `Misconfigured`. */
+export async function serveChat(
+  platform: Platform,
+  { environment, say, ready, signal }: Serving,
+): Promise<void> {
+  const files = filesOf(environment)
+  const policy = await files.policy()
+  const key = await gatewayKey(policy, environment)
+  const settings = chatSettings(environment)
+  for (const warning of policyWarnings(policy)) say(warning)
+  const { openChatStore } = await import('../../../chatops/core/store.ts')
+  const { runGateway } = await import('../../../chatops/core/gateway.ts')
+  const { createMetrics } = await import('../../../chatops/core/metrics.ts')
+  const metrics = createMetrics(platform.name)
+  const store = openChatStore(chatStoreFile(environment))
+  const served = await serveMetrics(metrics, environment)
+  // Compiling the runbooks takes seconds. It happens here, so that the first answer in a room is fast.
+  await files.programs()
+  const log = (line: string): void => say(`${new Date().toISOString()} ${line}`)
+  const parts = { platform, store, files, key, metrics, log, ready: () => ready(key.signer), ...settings }
+  try {
+    await withConnection({ environment }, (connection) => runGateway({ ...parts, connection }, signal))
+  } finally {
+    served?.close()
+    store.close()
+  }
+}
+
+function chatSettings(environment: NodeJS.ProcessEnv) {
+  const duration = (name: string, preset: string) =>
+    positiveDurationOf(name, setting(environment, name) ?? preset)
+  const auditUrl = setting(environment, 'QUORATE_AUDIT_URL')
+  const announce = setting(environment, 'QUORATE_CHATOPS_ANNOUNCE') ?? 'on'
+  if (announce !== 'on' && announce !== 'off')
+    throw new UsageError(`QUORATE_CHATOPS_ANNOUNCE is "${announce}", but must be on or off.`)
+  return {
+    answerWithinMs: duration('QUORATE_CHATOPS_WITHIN', '1h'),
+    remindAfterMs: duration('QUORATE_REMIND', '15m'),
+    rate: rateOf(setting(environment, 'QUORATE_CHATOPS_RATE')),
+    announces: announce === 'on',
+    ...(auditUrl !== undefined && { auditUrl: pageUrl(auditUrl.trim()) }),
+  }
+}
+
+function rateOf(text: string | undefined): Rate | undefined {
+  if (text === undefined) return undefined
+  const [, count = '', time = ''] = /^([1-9]\d{0,5})\/(.+)$/.exec(text) ?? []
+  const ms = parseDuration(time) ?? 0
+  if (ms > 0) return { burst: Number(count), everyMs: ms / Number(count) }
+  throw new UsageError(
+    `QUORATE_CHATOPS_RATE is "${text}", but must be a number of messages and their time, like 10/50s.`,
+  )
+}
+
+function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
+  const policy = setting(environment, 'QUORATE_POLICY')
+  const runbooks = cachedRunbooks(environment)
+  return {
+    async programs() {
+      const found = await runbooks()
+      return new Map(found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])))
+    },
+    async inventory() {
+      const file = inventoryFile(undefined, environment)
+      if (setting(environment, 'QUORATE_INVENTORY') === undefined && !existsSync(file)) return undefined
+      const { loadInventory } = await import('../../../worker/inventory.ts')
+      return loadInventory(file)
+    },
+    async policy() {
+      const { loadPolicy } = await import('../../../worker/policy.ts')
+      const loaded = await loadPolicy(policy)
+      if (loaded?.chat !== undefined) return loaded
+      throw new UsageError(
+        `${policy === undefined ? 'QUORATE_POLICY is not set' : `${policy} has no "chat"`}, so nobody may do anything in a chat room. docs/chatops.md has an example.`,
+      )
+    },
+  }
+}
+
+/** Opens the gateway's key under its name in the policy. The policy must allow it to speak for everybody. */
+async function gatewayKey({ signers = {} }: Policy, environment: NodeJS.ProcessEnv): Promise<SigningKey> {
+  const { openSigningKey } = await import('../../../client/signing.ts')
+  const path = setting(environment, 'QUORATE_KEY') ?? join(lastingDirectory(environment), 'chatops.pem')
+  const { publicKey } = openSigningKey(path, 'chat')
+  const [name] =
+    Object.entries(signers).find(([, { key, people }]) => key === publicKey && people === undefined) ?? []
+  if (name !== undefined) return openSigningKey(path, name)
+  throw new UsageError(
+    `The policy does not have the key of this gateway, so runs would refuse its decisions. Add this to ${setting(environment, 'QUORATE_POLICY') ?? ''}, which the workers read:\nsigners:\n  chat: { key: '${publicKey}' }`,
+  )
+}
+
+async function serveMetrics(
+  metrics: Metrics,
+  environment: NodeJS.ProcessEnv,
+): Promise<{ close(): void } | undefined> {
+  const address = setting(environment, 'QUORATE_CHATOPS_METRICS')
+  if (address === undefined) return undefined
+  const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(address) ?? []
+  if (host === '')
+    throw new UsageError(
+      `QUORATE_CHATOPS_METRICS is "${address}", but must be HOST:PORT, like 127.0.0.1:9478.`,
+    )
+  const { serveMetrics: serveAt } = await import('../../../chatops/core/metrics.ts')
+  return serveAt(metrics, bareAddress(host), Number(port)).catch((error: Error) => {
+    throw new UsageError(`Metrics cannot be served at ${address}: ${error.message}.`, { cause: error })
+  })
+}

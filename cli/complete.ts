@@ -1,0 +1,108 @@
+import { type Command, commonFlags, type Flags } from './command.ts'
+import { withConnection } from './connection.ts'
+import { inventoryFile } from './files/inventory-file.ts'
+import { localRunbook } from './files/runbook-files.ts'
+import { withRecord } from './record.ts'
+
+type Environment = NodeJS.ProcessEnv
+
+/** Returns the words that complete the last of `words`. Never throws: what cannot be read has no candidates. */
+export async function complete(
+  words: readonly string[],
+  commands: readonly Command[],
+  environment: Environment,
+): Promise<readonly string[]> {
+  const [before, begun] = [words.slice(0, -1), words.at(-1) ?? '']
+  const candidates = await candidatesAfter(before, begun, commands, environment).catch(() => [])
+  // People choose the IDs of runs. A shell would read other characters as its own.
+  return [...new Set(candidates)].filter((word) => word.startsWith(begun) && /^[\w@%+=:,./-]+$/.test(word))
+}
+
+async function candidatesAfter(
+  before: readonly string[],
+  begun: string,
+  commands: readonly Command[],
+  environment: Environment,
+): Promise<readonly string[]> {
+  const named = before[0] === 'help' ? before.slice(1) : before
+  const nextWords = commands
+    .map(({ name }) => name.split(' '))
+    .flatMap((name) =>
+      named.every((word, at) => name[at] === word) ? name.slice(named.length, named.length + 1) : [],
+    )
+  const command = commands.findLast(({ name }) => `${before.join(' ')} `.startsWith(`${name} `))
+  if (nextWords.length > 0 || command === undefined) return nextWords
+  const specs = { ...command.flags, ...commonFlags }
+  const flagOf = (word = '') =>
+    Object.entries(specs).find(([name, { short }]) => word === `--${name}` || word === `-${short}`)
+  const rest = before.slice(command.name.split(' ').length)
+  const given = rest.filter(
+    (word, at) => !word.startsWith('-') && flagOf(rest[at - 1])?.[1].type !== 'string',
+  )
+  const [flag = '', spec] = flagOf(rest.at(-1)) ?? []
+  if (spec?.type === 'string') {
+    if (flag === 'input')
+      return inputWords(
+        given[0] ?? '',
+        begun,
+        rest[rest.findIndex((word) => flagOf(word)?.[0] === 'cluster') + 1] ?? '',
+        environment,
+      )
+    if (['cluster', 'clusters', 'canary'].includes(flag)) return Object.keys(await clustersIn(environment))
+    if (flag === 'runbook') return runbookNames(environment)
+    return spec.value?.includes('|') ? spec.value.split('|') : []
+  }
+  if (begun.startsWith('-')) return Object.keys(specs).map((name) => `--${name}`)
+  return given.length === 0 ? firstArguments(command, environment) : []
+}
+
+async function firstArguments(
+  { name, usage }: Command,
+  environment: Environment,
+): Promise<readonly string[]> {
+  const first = /^\[?([\w|]+)/.exec(usage)?.[1] ?? ''
+  if (first === 'RUNBOOK' || name === 'runbooks') return runbookNames(environment)
+  if (first !== 'RUN') return first.includes('|') ? first.split('|') : []
+  if (name.startsWith('audit '))
+    return withRecord({ flags: noFlags, environment }, async (store) =>
+      (await store.runs({ limit: 50 })).runs.map(({ workflow }) => workflow),
+    )
+  const { listRuns } = await import('../client/run.ts')
+  const open = name === 'show' || name === 'watch' ? {} : { open: true }
+  return withConnection({ environment }, async (connection) =>
+    (await listRuns(connection, open)).map(({ id }) => id),
+  )
+}
+
+const noFlags: Flags = { text: () => undefined, texts: () => [], on: () => false }
+
+const runbookNames = async (environment: Environment): Promise<readonly string[]> =>
+  (await localRunbook('', environment)).names
+
+async function clustersIn(environment: Environment) {
+  const { loadInventory } = await import('../worker/inventory.ts')
+  return (await loadInventory(inventoryFile(undefined, environment))).clusters
+}
+
+/** `NAME=`, or `NAME=VALUE` once the name is typed. */
+async function inputWords(
+  runbook: string,
+  begun: string,
+  cluster: string,
+  environment: Environment,
+): Promise<readonly string[]> {
+  const { compiled } = (await localRunbook(runbook, environment)).found ?? {}
+  const inputs = compiled?.ok ? compiled.value.inputs : {}
+  if (!begun.includes('='))
+    return Object.keys(inputs)
+      .filter((name) => name !== 'cluster')
+      .map((name) => `${name}=`)
+  const [name = ''] = begun.split('=')
+  const { type, values = type === 'boolean' ? ['true', 'false'] : [] } = inputs[name] ?? {}
+  const clusters = type === 'member' || type === 'host' ? Object.values(await clustersIn(environment)) : []
+  const chosen = clusters.filter((one) => one.name === cluster)
+  const names = (chosen.length > 0 ? chosen : clusters).flatMap(({ members, spares }) =>
+    type === 'member' ? Object.keys(members) : [...spares, ...Object.values(members)],
+  )
+  return [...values, ...names].map((value) => `${name}=${value}`)
+}

@@ -1,0 +1,30 @@
+import { openConnection } from '../client/connection.ts'
+import { onlyServer } from './worker-process.ts'
+
+const keptSeconds = 30 * 24 * 3600
+
+/**
+ * Prepares a Temporal server that keeps the runs of earlier starts. Their lab is gone, so it ends those that are open,
+ * and removes the schedules. The dev server would forget a run after one day.
+ */
+export async function prepareKeptRuns(address: string): Promise<void> {
+  const connection = await openConnection({ environment: onlyServer({}, address) })
+  const { client, namespace } = connection
+  try {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- protobufjs takes a number for a 64-bit field
+    const config = { workflowExecutionRetentionTtl: { seconds: keptSeconds as never } }
+    await client.workflowService.updateNamespace({ namespace, config })
+    for await (const { scheduleId } of client.schedule.list())
+      await client.schedule
+        .getHandle(scheduleId)
+        .delete()
+        .catch(() => undefined)
+    for await (const { workflowId, runId } of client.workflow.list({ query: 'ExecutionStatus = "Running"' }))
+      await client.workflow
+        .getHandle(workflowId, runId)
+        .terminate('its lab has ended')
+        .catch(() => undefined)
+  } finally {
+    await connection.close()
+  }
+}

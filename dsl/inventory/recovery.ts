@@ -1,0 +1,161 @@
+import { elapsed } from '../text/duration.ts'
+import { recordOf } from '../text/json.ts'
+
+/** The figures of a recovery, as the record shows them. Times are milliseconds since 1970 by the worker's clock. */
+export interface Recovery {
+  /** The members at the first look, grouped by their state. */
+  readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
+  /** Hosts that nobody heard from may have had a quorum among themselves. */
+  readonly unproven: boolean
+  /** When the cluster stopped taking writes. The lower limit is the time of the newest backup. */
+  readonly stopped: Between & { readonly latestMs: number }
+  /** When a member lost its leader for good, by its log and the clock of its host. */
+  readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
+  /** When it took writes again. Without `latestMs` the run never saw that. */
+  readonly resumed: Between & { readonly earliestMs: number }
+  /** When all API servers of Kubernetes were seen ready again. */
+  readonly apiReadyMs?: number | undefined
+  /** The data that the run put in place. Missing if it put none. */
+  readonly source?: RecoverySource | undefined
+  /** The cluster at the last look, as a sentence. */
+  readonly now: string
+}
+
+export interface Between {
+  readonly earliestMs?: number | undefined
+  readonly latestMs?: number | undefined
+}
+
+export interface RecoverySource {
+  readonly kind: 'snapshot' | 'survivor'
+  /** `HOST:PATH` of the snapshot, or `MEMBER on HOST`. */
+  readonly place: string
+  readonly revision?: number | undefined
+  readonly takenMs?: number | undefined
+  /** A rollback took the data away again. */
+  readonly undone: boolean
+  /** The revisions of a snapshot, or the log entries of a survivor, that are known to be lost. */
+  readonly lost: number
+  /** Why more may be lost; "" if nothing more is. */
+  readonly whyMore: string
+  /** The numbers of Kubernetes objects that are lost, and that exist again. `why` says what was not compared. */
+  readonly objects?: { readonly lost: number; readonly revived: number; readonly why: string } | undefined
+}
+
+/** A sentence in parts. Plain strings are Quorate's own words. `quoted` may come from a host or a person. */
+export type Wording = readonly (string | { readonly quoted: string })[]
+
+export const wordingText = (wording: Wording): string =>
+  wording.map((part) => (typeof part === 'string' ? part : part.quoted)).join('')
+
+/** The answers about a recovery, each with its heading. Reports, the terminal, chat and notices all show these. */
+export const recoveryFacts = (recovery: Recovery): readonly (readonly [name: string, Wording])[] => [
+  ['What was wrong', wrongWording(recovery)],
+  ['Without writes', [`${outageText(recovery)}.`]],
+  ['Writes stopped', stoppedWording(recovery)],
+  ['Writes resumed', [resumedText(recovery)]],
+  ['Restored from', sourceWording(recovery)],
+  ['Lost', lossWording(recovery)],
+  ['Cluster now', [{ quoted: recovery.now }]],
+]
+
+export const recoveryLines = (recovery: Recovery): readonly string[] =>
+  recoveryFacts(recovery).map(([name, wording]) => `${name}: ${wordingText(wording)}`)
+
+/** The outage and the loss in a few words, for lists. */
+export const recoveryInShort = (recovery: Recovery): string =>
+  `without writes ${outageText(recovery)}; lost ${lossText(recovery.source)}`
+
+function wrongWording({ wrong, unproven }: Recovery): Wording {
+  const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
+  const quorum = unproven ? 'No member that could be reached had a quorum. ' : 'The quorum was lost. '
+  return [quorum, { quoted: states }]
+}
+
+function outageText({ stopped, resumed }: Recovery): string {
+  const least = `at least ${elapsed(Math.max(0, resumed.earliestMs - stopped.latestMs))}`
+  if (stopped.earliestMs === undefined || resumed.latestMs === undefined) return least
+  return `${least}, at most ${elapsed(resumed.latestMs - stopped.earliestMs)}`
+}
+
+function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost }: Recovery): Wording {
+  const limits =
+    earliestMs === undefined
+      ? `before ${utc(latestMs)} (the first look); how long before is not known.`
+      : `between ${utc(earliestMs)} (the last backup) and ${utc(latestMs)} (the first look).`
+  if (leaderLost === undefined) return [limits]
+  return [
+    `${limits} By its own log, `,
+    { quoted: leaderLost.member },
+    ` lost its leader at ${utc(leaderLost.atMs)}.`,
+  ]
+}
+
+function resumedText({ resumed: { earliestMs, latestMs }, apiReadyMs }: Recovery): string {
+  if (latestMs === undefined)
+    return `not known: the run saw no write. None was possible until ${utc(earliestMs)}.`
+  const api =
+    apiReadyMs === undefined ? '' : ` The API servers of Kubernetes were ready at ${utc(apiReadyMs)}.`
+  return `between ${utc(earliestMs)} and ${utc(latestMs)}.${api}`
+}
+
+function sourceWording({ source, stopped }: Recovery): Wording {
+  if (source === undefined) return ['nothing: the run replaced no data.']
+  const { kind, place, revision, takenMs, undone } = source
+  const age =
+    takenMs === undefined
+      ? 'its age is not known'
+      : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the first look`
+  return [
+    kind === 'snapshot' ? 'the snapshot ' : 'the data of the survivor ',
+    { quoted: place },
+    revision === undefined ? '' : `, revision ${revision}`,
+    kind === 'snapshot' ? `, ${age}.` : ', as the member left it.',
+    undone ? ' The rollback took it away again.' : '',
+  ]
+}
+
+function lossText(source: RecoverySource | undefined): string {
+  if (source === undefined || source.undone) return 'nothing by this run'
+  const { kind, lost, whyMore } = source
+  const [one, many] = kind === 'snapshot' ? ['revision', 'revisions'] : ['log entry', 'log entries']
+  const count = `${lost} ${lost === 1 ? one : many}`
+  if (whyMore !== '') return `an unknown number of writes${lost === 0 ? '' : `, at least ${count}`}`
+  return lost === 0 ? 'nothing' : count
+}
+
+export function lossWording({ source }: Recovery): Wording {
+  if (source === undefined || source.undone) return [`${lossText(source)}.`]
+  const { revision, lost, whyMore, objects } = source
+  const after = revision === undefined || (lost === 0 && whyMore === '') ? '' : `, after revision ${revision}`
+  const why = whyMore === '' ? [] : [' ', { quoted: whyMore }]
+  return [`${lossText(source)}${after}.`, ...why, ...(objects === undefined ? [] : objectWording(objects))]
+}
+
+function objectWording({ lost, revived, why }: NonNullable<RecoverySource['objects']>): Wording {
+  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${revived} deleted ones exist again.`
+  if (why === '') return [counts]
+  return [lost + revived === 0 ? ' Kubernetes objects: not known. ' : `${counts} `, { quoted: why }]
+}
+
+function utc(ms: number): string {
+  const date = new Date(ms)
+  return Number.isNaN(date.getTime()) ? '?' : `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC`
+}
+
+/** True if an output of `etcd.inspect` shows a quorum and no alarm. Released versions have no `quorumLives`. */
+export function takesWrites(output: unknown): boolean {
+  const { quorumLives, leader, margin, alarms } = recordOf(output)
+  const led = typeof leader === 'string' && leader !== '' && typeof margin === 'number' && margin >= 0
+  return (
+    (quorumLives === undefined ? led : quorumLives === 'yes') && Array.isArray(alarms) && alarms.length === 0
+  )
+}
+
+/** The outputs of a recovery without those about its loss, which its figures tell. */
+export const besideRecovery = <Value>(
+  outputs: Readonly<Record<string, Value>>,
+): Readonly<Record<string, Value>> =>
+  Object.fromEntries(
+    Object.entries(outputs).filter(([name]) => !['lost', 'lostRevisions', 'entriesLost'].includes(name)),
+  )

@@ -1,0 +1,19 @@
+import { isAmong, isSamePerson } from './person.ts'
+
+/** The people who may take one decision of a waiting run. */
+export interface Deciders {
+  /** A person has to be in each of these lists. */
+  readonly among: readonly (readonly string[])[]
+  /** The requester, and those who have approved already, if another person is needed. */
+  readonly except: readonly string[]
+}
+
+/** Without `deciders`, everybody may. */
+export const mayDecide = (person: string, deciders: Deciders | undefined): boolean =>
+  deciders === undefined ||
+  (deciders.among.every((people) => isAmong(person, people)) &&
+    !deciders.except.some((other) => isSamePerson(person, other)))
+
+/** The pause before a reminder, counted from 1. It doubles up to a day. */
+export const reminderPauseMs = (firstMs: number, reminder: number): number =>
+  Math.min(firstMs * 2 ** (reminder - 1), Math.max(firstMs, 24 * 3_600_000))

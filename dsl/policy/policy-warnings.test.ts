@@ -1,0 +1,17 @@
+import { expect, test } from '@jest/globals'
+import { readPolicy } from './policy.ts'
+import { policyWarnings } from './policy-warnings.ts'
+
+const key = `key: 'ed25519:${'A'.repeat(43)}='`
+const chat = "roles: { operator: [ada] }\nchat: { operator: { clusters: '*', may: [decide] } }"
+
+test.each([
+  [`signers: { chat: { ${key} } }`, [/only the chat bot can decide/, /alone on call/]],
+  [`signers: { chat: { ${key} }, ada: { ${key}, people: [ada] } }`, [/alone on call/]],
+  [`signers: { chat: { ${key} } }\nrequesterApproves: true`, [/only the chat bot can decide/]],
+  [`signers: { chat: { ${key} } }\nunsigned: accept\nrequesterApproves: true`, []],
+  ['', []],
+])('the warnings of %j', (more, warnings) => {
+  const read = readPolicy('policy.yaml', `${chat}\n${more}`)
+  expect(read.ok && policyWarnings(read.value)).toEqual(warnings.map((one) => expect.stringMatching(one)))
+})

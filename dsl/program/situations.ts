@@ -1,0 +1,18 @@
+import type { Program } from './program.ts'
+
+type Listed = Pick<Program, 'name' | 'situation' | 'actions' | 'effect'>
+
+/** Groups runbooks by their `situation`. Looking and a lost quorum come first, runbooks without a situation last. */
+export function bySituation<Runbook extends Listed>(
+  programs: readonly Runbook[],
+): readonly (readonly [situation: string, readonly Runbook[]])[] {
+  const groups = new Map<string, Runbook[]>()
+  for (const program of programs.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1))) {
+    const { situation = 'Other runbooks' } = program
+    groups.set(situation, [...(groups.get(situation) ?? []), program])
+  }
+  return [...groups]
+}
+
+const rankOf = ({ situation, actions, effect }: Listed): number =>
+  situation === undefined ? 3 : effect === 'read' ? 0 : 'recover.plan' in actions ? 1 : 2

@@ -1,0 +1,39 @@
+import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
+import type { RunRow } from '../audit/record/store.ts'
+import type { NotifyRequest } from '../workflows/contract/notices.ts'
+import type { ElsewhereWorkflow } from '../workflows/contract/ports.ts'
+import { asJson } from '../audit/record/from-run.ts'
+
+/** A worker with a new record finds all the runs that Temporal still has. */
+const newsMs = 3_600_000
+
+/**
+ * Tells people of a run that Temporal ended, because such a run can do nothing itself. The ID of the workflow keeps
+ * several workers from telling it twice.
+ */
+export async function announceTerminated(
+  client: Client,
+  taskQueue: string,
+  { run: key, workflow: id, began, ended }: RunRow,
+): Promise<void> {
+  if (began === undefined || (ended?.outcome !== 'terminated' && ended?.outcome !== 'timedOut')) return
+  if (Date.now() - ended.endedMs > newsMs) return
+  const { runbook, hash, cluster, title, by } = began
+  const request: NotifyRequest = {
+    run: { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) },
+    event: 'failed',
+    name: 'end',
+    step: '',
+    text: `${title}${cluster === undefined ? '' : ` (${cluster})`}: terminated, started by ${by}.\n${ended.message}`,
+  }
+  await client.workflow
+    .start<ElsewhereWorkflow>('quorateActivity', {
+      taskQueue,
+      workflowId: `quorate-notice/${key}`,
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
+      args: [{ activity: 'quorate.notify', queue: taskQueue, input: asJson(request), timeoutMs: 60_000 }],
+    })
+    .catch((error: unknown) => {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error
+    })
+}

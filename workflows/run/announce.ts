@@ -1,0 +1,144 @@
+import {
+  ActivityFailure,
+  ApplicationFailure,
+  CancelledFailure,
+  defaultPayloadConverter,
+} from '@temporalio/common'
+import { condition, ContinueAsNew, patched, scheduleActivity } from '@temporalio/workflow'
+import { recoveryLines } from '../../dsl/inventory/recovery.ts'
+import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
+import { elapsed } from '../../dsl/text/duration.ts'
+import { oneLine, shortened } from '../../dsl/text/text.ts'
+import type { Announcing, NotifyRequest } from '../contract/notices.ts'
+import type { Waiting } from '../contract/ports.ts'
+import type { RunResult } from '../contract/run-api.ts'
+import { phaseWords } from '../decisions/offers.ts'
+import { asEndFailure } from './end-failure.ts'
+import type { RunSession } from './run-session.ts'
+
+/** The options of the activity `quorate.notify`. */
+export const notifying = {
+  startToCloseTimeout: '1m',
+  retry: { initialInterval: '500ms', maximumAttempts: 3 },
+} as const
+
+type Announcement = Required<Pick<NotifyRequest, 'event' | 'name' | 'step' | 'text'>>
+
+/** `summary` is the row in the timeline of the Temporal UI. A notice that cannot be sent does not affect the run. */
+async function announce(
+  session: RunSession,
+  { text, ...others }: Announcement,
+  summary: string,
+): Promise<void> {
+  const request: NotifyRequest = { run: session.identity, text: shortened(text, 4000), ...others }
+  try {
+    await scheduleActivity('quorate.notify', [request], { ...notifying, summary: rowText(summary) })
+  } catch (error) {
+    if (!(error instanceof ActivityFailure)) throw error
+  }
+}
+
+/** The server refuses a summary above 400 bytes (`limit.userMetadataSummarySize`), with its JSON and its metadata. */
+export function rowText(text: string): string {
+  let row = oneLine(text, 170)
+  while ((defaultPayloadConverter.toPayload(row).data?.length ?? 0) > 320)
+    row = shortened(row, row.length - 10)
+  return row
+}
+
+function nameOf({ title, identity: { cluster } }: RunSession): string {
+  return cluster === undefined ? title : `${title} (${cluster})`
+}
+
+/**
+ * Tells people of each question of a run, and reminds them. The timer of the next reminder stands at the top of the
+ * run's timeline in the Temporal UI, and says there what the run waits for.
+ */
+export async function announceWaits(
+  session: RunSession,
+  { events, remindAfterMs }: Announcing,
+): Promise<never> {
+  for (;;) {
+    await condition(() => session.waiting !== undefined)
+    const { waiting } = session
+    if (waiting === undefined) continue
+    const { ask = 0, failure, sinceMs } = waiting
+    const tell = async (event: Announcement['event'], name: string, text: string): Promise<void> => {
+      if (events.includes(event))
+        await announce(
+          session,
+          { event, name: `ask/${ask}/${name}`, step: failure.step, text },
+          `notice: ${event}`,
+        )
+    }
+    const isOver = (): boolean => session.waiting?.ask !== ask || session.cancelRequested
+    const summary = rowText(
+      `WAITS FOR ${waitedFor(waiting).toUpperCase()}: ${failure.summary}. See User Metadata.`,
+    )
+    session.announcing++
+    const sent = [tell('waiting', 'waiting', waitText(session, waiting, ''))]
+    for (
+      let number = 1;
+      !(await condition(isOver, reminderPauseMs(remindAfterMs, number), { summary }));
+      number++
+    )
+      sent.push(
+        tell('reminder', `reminder/${number}`, waitText(session, waiting, elapsed(Date.now() - sinceMs))),
+      )
+    void Promise.all(sent)
+      .then(() => tell('answered', 'answered', `${nameOf(session)} no longer waits at “${failure.summary}”.`))
+      .finally(() => session.announcing--)
+    await condition(() => session.waiting?.ask !== ask)
+  }
+}
+
+const waitedFor = ({ approval }: Waiting): string =>
+  approval === undefined ? 'a decision' : approval.manual ? 'manual work' : 'an approval'
+
+function waitText(session: RunSession, waiting: Waiting, waited: string): string {
+  const { approval, failure, terms = [], offers } = waiting
+  const verb = waited === '' ? 'waits' : `has waited ${waited}`
+  return [
+    `${nameOf(session)} ${verb} for ${waitedFor(waiting)}: ${failure.summary}`,
+    shortened(approval?.message.replaceAll('**', '').trim() ?? failure.message, 2500),
+    `Started by ${session.requester}. The answers are: ${offers.join(', ')}. ${terms.join(' ')}`.trim(),
+  ].join('\n')
+}
+
+/** Runs `work`, and tells people how it ended. Every error becomes the failure that ends the run. */
+export async function withEndAnnounced(
+  session: RunSession,
+  work: () => Promise<RunResult>,
+): Promise<RunResult> {
+  try {
+    const result = await work()
+    if (session.announces?.events.includes('done') === true) await announceEnd(session, 'done', '')
+    return result
+  } catch (error) {
+    const end = asEndFailure(error)
+    if (
+      end instanceof ContinueAsNew ||
+      !(end instanceof ApplicationFailure || end instanceof CancelledFailure)
+    )
+      throw end
+    // A run that could not be loaded does not know what the channels want.
+    if (session.isLoaded ? session.announces !== undefined : patched('announce-a-refused-start')) {
+      if (!session.hasEnded)
+        session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
+      await announceEnd(session, 'failed', end.message)
+    }
+    throw end
+  }
+}
+
+function announceEnd(session: RunSession, event: 'done' | 'failed', message: string): Promise<void> {
+  const { recovery, requester, startedMs } = session
+  const outcome = event === 'done' ? 'done' : phaseWords[session.phase]
+  const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${requester}`}.`
+  const text = [head, message, ...(recovery ? recoveryLines(recovery) : [])].filter(Boolean).join('\n')
+  return announce(
+    session,
+    { event, name: 'end', step: '', text },
+    event === 'done' ? 'notice: done' : message,
+  )
+}

@@ -1,0 +1,61 @@
+import { upsertMemo, workflowInfo } from '@temporalio/workflow'
+import type { Json } from '../../dsl/program/program.ts'
+import { runOptionsKey } from '../../dsl/program/run-options.ts'
+import { isJsonMap } from '../../dsl/text/json.ts'
+import { listed } from '../../dsl/text/near.ts'
+import { failure } from './end-failure.ts'
+
+export interface SplitInput {
+  /** The input without the options. */
+  readonly inputs: Json
+  /** The workflow ID of the plan to carry out. */
+  readonly planId?: string
+}
+
+/**
+ * Moves the options in a run's input to its memo, because the start form of the Temporal UI has no memo. What the memo
+ * has already stays. Throws the failure that ends the run if an option is invalid.
+ */
+export function takeOptions(input: Json | undefined): SplitInput {
+  if (!isJsonMap(input) || !Object.hasOwn(input, runOptionsKey)) return { inputs: input ?? {} }
+  const { [runOptionsKey]: options, ...inputs } = input
+  if (!isJsonMap(options)) throw invalid('must be an object')
+  for (const [name, value] of Object.entries(options)) {
+    const kind = kinds.get(name)
+    if (kind === undefined)
+      throw invalid(`has no option ${JSON.stringify(name.slice(0, 60))}, only ${listed([...kinds.keys()])}`)
+    if (!kind.accepts(value)) throw invalid(`needs ${kind.wanted} for "${name}"`)
+  }
+  const { plan, ...others } = options
+  const { memo = {} } = workflowInfo()
+  const fresh = Object.entries(others).filter(([name, value]) => value !== '' && memo[name] === undefined)
+  if (fresh.length > 0) upsertMemo(Object.fromEntries(fresh))
+  return { inputs, ...(typeof plan === 'string' && plan !== '' && { planId: plan }) }
+}
+
+const invalid = (problem: string): Error =>
+  failure(
+    'InputError',
+    `"${runOptionsKey}" ${problem}. Example: "${runOptionsKey}": {"by": "ada", "reason": "the disk is dying"}. Nothing was touched.`,
+  )
+
+const text = (most: number) => ({
+  wanted: `a text of at most ${most} characters`,
+  accepts: (value: Json) => typeof value === 'string' && value.length <= most,
+})
+const flag = { wanted: 'true or false', accepts: (value: Json) => typeof value === 'boolean' }
+
+const kinds = new Map([
+  ['by', text(200)],
+  ['reason', text(1000)],
+  ['wait', flag],
+  ['probe', flag],
+  ['plan', text(1000)],
+  [
+    'override',
+    {
+      wanted: 'a list of guards',
+      accepts: (value: Json) => typeof value === 'string' || Array.isArray(value),
+    },
+  ],
+])
