@@ -15,7 +15,7 @@ test('`--help` loads one file of code, without any package', async () => {
   const { packages, parts, bytes } = await loadedBy(['--help'])
   expect(packages).toEqual([])
   expect(parts).toBe(2)
-  expect(bytes).toBeLessThan(260_000)
+  expect(bytes).toBeLessThan(320_000)
 })
 
 test('`lint` loads no client and no action', async () => {

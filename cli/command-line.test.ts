@@ -223,7 +223,7 @@ describe('a command loads no more than it needs', () => {
   test('help: the commands alone', () => {
     const { stdout, files, modules, packages } = loadedBy('--help')
     expect(stdout).toContain('quorate COMMAND')
-    expect(packages).toEqual([])
+    expect(packages).toEqual(['get-east-asian-width'])
     expect(modules).toContain('dist/cli/commands/lint.js')
     expect(files.length).toBeLessThan(35)
   })
@@ -231,7 +231,7 @@ describe('a command loads no more than it needs', () => {
   test('lint: what reads files, and nothing that acts on hosts', () => {
     const { stdout, files, modules, packages } = loadedBy('lint', 'runbooks/etcd-backup.yaml')
     expect(stdout).toContain('is valid')
-    expect(packages).toEqual(['@marcbachmann/cel-js', 'yaml', 'zod'])
+    expect(packages).toEqual(['@marcbachmann/cel-js', 'get-east-asian-width', 'yaml', 'zod'])
     expect(files.filter((file) => file.includes('node_modules'))).toEqual([])
     expect(modules.filter((path) => path.startsWith('dist/activities/')).toSorted()).toEqual([
       'dist/activities/common/failure.js',

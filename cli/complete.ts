@@ -1,3 +1,4 @@
+import { outcomes } from '../audit/report/words.ts'
 import { type Command, commonFlags, type Flags } from './command.ts'
 import { withConnection } from './connection.ts'
 import { inventoryFile } from './files/inventory-file.ts'
@@ -49,6 +50,7 @@ async function candidatesAfter(
         environment,
       )
     if (['cluster', 'clusters', 'canary'].includes(flag)) return Object.keys(await clustersIn(environment))
+    if (flag === 'outcome') return Object.keys(outcomes)
     if (flag === 'runbook') return runbookNames(environment)
     return spec.value?.includes('|') ? spec.value.split('|') : []
   }

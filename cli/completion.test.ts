@@ -59,7 +59,7 @@ for (const [shell, script] of Object.entries(tries)) {
     () => {
       expect(
         spawnSync(shell, ['-c', script], { env: environment, encoding: 'utf8', timeout: 50_000 }).stdout,
-      ).toMatch(/member=e?etcd-1/)
+      ).toMatch(/member=e?etcd-1\b/)
     },
     60_000,
   )

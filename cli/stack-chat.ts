@@ -12,7 +12,7 @@ import type { UpChat } from './home.ts'
 
 const people = ['ada', 'grace'] as const
 
-/** The policy of docs/chatops.md. */
+/** Lets the bot, the terminal and the Temporal UI decide, as docs/chatops.md recommends. */
 const policyWith = (key: string): string => `roles:
   operator: [${people.join(', ')}]
 signers:

@@ -1,3 +1,6 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { allocatePorts, type PortLease } from '../lab/ports.ts'
 import { openConnection } from '../client/connection.ts'
 import { onlyServer } from './worker-process.ts'
 
@@ -27,4 +30,14 @@ export async function prepareKeptRuns(address: string): Promise<void> {
   } finally {
     await connection.close()
   }
+}
+
+/** Reserves the ports of Temporal's UI and of the record's pages: those of the last start, because kept runs link to them. */
+export async function reservePagePorts(directory: string): Promise<PortLease> {
+  const file = join(directory, 'ports')
+  const last = await readFile(file, 'utf8').catch(() => '')
+  const lease = await allocatePorts(2, { preferred: last.match(/\b2\d{4}\b/g)?.map(Number) })
+  await mkdir(directory, { recursive: true })
+  await writeFile(file, `${lease.ports.join(' ')}\n`)
+  return lease
 }

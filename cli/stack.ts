@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { openStore } from '../audit/record/open.ts'
 import { serveSite } from '../audit/site/serve.ts'
-import { prepareKeptRuns } from './stack-runs.ts'
+import { prepareKeptRuns, reservePagePorts } from './stack-runs.ts'
 import { createBinaryFinder, type EtcdMinor } from '../lab/programs/binaries.ts'
 import { allOrFirstError } from '../lab/lab-host.ts'
 import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
@@ -68,6 +68,8 @@ export async function startStack({
     programs,
     singles: Array.from({ length: clusters - 1 }, (_, i) => `demo-${i + 2}`),
   })
+  const pages = await reservePagePorts(directory)
+  const [uiPort = 0, sitePort = 0] = pages.ports
   const started: { temporal?: TemporalServer; worker?: WorkerProcess; watch?: TemporalWatch; site?: Site } =
     {}
   let stopped: Promise<void> | undefined
@@ -76,6 +78,7 @@ export async function startStack({
       // The worker ends first, so that it does not log errors about the others.
       await Promise.all([started.worker?.stop(), started.watch?.stop(), started.site?.stop()])
       await Promise.all([lab.stop(), started.temporal?.stop()])
+      pages.release()
     })())
   try {
     const more = clusters === 1 ? '' : `, ${clusters - 1} more with one member each`
@@ -89,20 +92,21 @@ export async function startStack({
       logFile: join(database, 'temporal.log'),
       databaseFile: join(database, 'temporal.db'),
       searchAttributes: attributeNames,
+      uiPort,
     }).then((server) => (started.temporal = server))
     // Waits for both even after an error or Ctrl-C, so that `stop` finds everything that was started.
     await allOrFirstError([temporal, startedOrAborted(lab.start(), lab, signal)])
     const server = await temporal
     if (keepsRuns) await prepareKeptRuns(server.address)
     const record = join(directory, 'audit', 'record.db')
-    started.site = await startSite(record, server)
+    started.site = await startSite(record, sitePort, server)
     started.watch = watchTemporal(server, say)
     started.worker = await startWorkerProcess({
       directory,
       address: server.address,
       inventory: lab.inventory,
       mark: { lab: lab.id, host: 'worker' },
-      environment: { ...environment, QUORATE_TEMPORAL_UI: server.uiUrl, QUORATE_AUDIT_URL: started.site.url },
+      environment: { QUORATE_AUDIT_URL: started.site.url, ...environment, QUORATE_TEMPORAL_UI: server.uiUrl },
       say,
       signal,
     })
@@ -127,10 +131,14 @@ interface Site {
 }
 
 /** Serves the pages of the record. It creates the record if the worker has not done so yet. */
-async function startSite(record: string, { uiUrl: base, namespace }: TemporalServer): Promise<Site> {
+async function startSite(
+  record: string,
+  port: number,
+  { uiUrl: base, namespace }: TemporalServer,
+): Promise<Site> {
   await (await openStore(record)).close()
   const store = await openStore(record, { readOnly: true })
-  const { url, close } = await serveSite({ store, port: 0, ui: { base, namespace } })
+  const { url, close } = await serveSite({ store, port, ui: { base, namespace } })
   return { url, stop: () => close().then(() => store.close()) }
 }
 

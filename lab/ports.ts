@@ -15,6 +15,8 @@ export interface PortLease {
 export interface PortOptions {
   /** The first and the last port. */
   readonly range?: readonly [number, number]
+  /** Ports to try first. */
+  readonly preferred?: readonly number[] | undefined
   /** The directory for the locks. All processes have to use the same one. */
   readonly directory?: string
 }
@@ -36,8 +38,10 @@ export async function allocatePorts(count: number, options: PortOptions = {}): P
     const size = last - first + 1
     // A random start, so that processes that start together do not try the same ports.
     const start = Math.floor(Math.random() * size)
-    for (let tried = 0; tried < size && leased.size < count; tried++) {
-      const port = first + ((start + tried) % size)
+    const { preferred = [] } = options
+    for (let tried = -preferred.length; tried < size && leased.size < count; tried++) {
+      const port = tried < 0 ? (preferred.at(tried) ?? first) : first + ((start + tried) % size)
+      if (leased.has(port)) continue
       const lock = await leasePort(port, directory)
       if (lock !== undefined) leased.set(port, lock)
     }

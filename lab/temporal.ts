@@ -14,6 +14,8 @@ export interface TemporalOptions {
   readonly databaseFile?: string
   /** Search attributes of the type Keyword. With these, the server uses its cache and notices further ones later. */
   readonly searchAttributes?: readonly string[]
+  /** The port of the UI, which the caller has reserved. */
+  readonly uiPort?: number
   /** How long the server may take to answer. The default is 60 s. */
   readonly startTimeoutMs?: number
 }
@@ -38,7 +40,8 @@ export interface TemporalServer {
 export async function startTemporal(options: TemporalOptions): Promise<TemporalServer> {
   // Without given ports the server takes two ephemeral ones, which another program may use by then.
   const lease = await allocatePorts(4)
-  const [port = 0, uiPort = 0, httpPort = 0, metricsPort = 0] = lease.ports
+  const [port = 0, httpPort = 0, metricsPort = 0, freePort = 0] = lease.ports
+  const { uiPort = freePort } = options
   const { binary, logFile, databaseFile, searchAttributes, startTimeoutMs } = options
   for (const file of [logFile, databaseFile ?? logFile]) mkdirSync(dirname(file), { recursive: true })
   const address = `${LOOPBACK}:${port}`

@@ -1,5 +1,6 @@
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { RunRow } from '../audit/record/store.ts'
+import { type Recovery, recoveryLines } from '../dsl/inventory/recovery.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { ElsewhereWorkflow } from '../workflows/contract/ports.ts'
 import { asJson } from '../audit/record/from-run.ts'
@@ -15,16 +16,18 @@ export async function announceTerminated(
   client: Client,
   taskQueue: string,
   { run: key, workflow: id, began, ended }: RunRow,
+  readRecovery: () => Promise<Recovery | undefined>,
 ): Promise<void> {
   if (began === undefined || (ended?.outcome !== 'terminated' && ended?.outcome !== 'timedOut')) return
   if (Date.now() - ended.endedMs > newsMs) return
   const { runbook, hash, cluster, title, by } = began
+  const recovery = began.recovers && (await readRecovery())
   const request: NotifyRequest = {
     run: { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) },
     event: 'failed',
     name: 'end',
     step: '',
-    text: `${title}${cluster === undefined ? '' : ` (${cluster})`}: terminated, started by ${by}.\n${ended.message}`,
+    text: `${title}${cluster === undefined ? '' : ` (${cluster})`}: terminated, started by ${by}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
   }
   await client.workflow
     .start<ElsewhereWorkflow>('quorateActivity', {

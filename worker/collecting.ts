@@ -5,6 +5,7 @@ import { openAnchors } from '../audit/verify/anchor.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import { type Collector, createCollector } from '../audit/collect/collector.ts'
 import { checkRetention } from '../audit/collect/retention.ts'
+import { readRecovery } from '../audit/report/build.ts'
 import { createSealing, type Sealing } from '../audit/collect/sealing.ts'
 import { openSealKey, type SealKey } from '../audit/verify/seal-key.ts'
 import { announceTerminated } from './announce-terminated.ts'
@@ -46,7 +47,7 @@ export function startCollecting(
     const collected = await (await parts()).collector.pass(signal)
     for (const run of notify === undefined ? [] : collected.runs)
       for (const row of (await (await archive()).runs({ run, limit: 1 })).runs)
-        await announceTerminated(client, taskQueue, row)
+        await announceTerminated(client, taskQueue, row, async () => readRecovery(await archive(), row.run))
     return collected
   }
   const stop = new AbortController()

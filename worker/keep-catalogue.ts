@@ -51,7 +51,8 @@ async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<voi
       const digest = createHash('sha256')
         .update(JSON.stringify([clusters, sources, ui, recordUrl]))
         .digest('hex')
-      await client.withAbortSignal(signal, async () => {
+      // The client never removes its listeners from a signal.
+      await client.withAbortSignal(AbortSignal.any([signal]), async () => {
         const shown = await digestShown(options)
         // Workers with other files would otherwise replace each other's pages for ever.
         if (shown === undefined || (shown !== digest && sent !== digest))

@@ -134,9 +134,16 @@ function adviceOnStart(seen: Surveyed, able: readonly HostSeen[], lost: string):
       text: `${lost} etcd runs on ${named(running)}, which would be enough. Nothing is lost yet: check first whether they reach each other (see the network), and read their logs.${found ? ` ${found}` : ''} Use etcd-recover only if you cannot repair that.`,
     }
   const plane = seen.controlPlane.planes.length > 0 ? ' If they do not start, use kubernetes-restore.' : ''
+  const restored = ended.filter(({ copies, clusterId }) =>
+    copies.some((copy) => copy.clusterId !== '' && copy.clusterId !== clusterId),
+  )
+  const loss =
+    restored.length === 0
+      ? ', and nothing is lost.'
+      : `. Data of another cluster ID lies beside it on ${named(restored)}. If a restore was interrupted, one of them lacks the later writes: read what etcd-recover asks.`
   return {
     ...start,
-    text: `${lost} etcd does not run on ${named(ended)}, where its data is in place: etcd-recover starts it there, and nothing is lost.${plane}`,
+    text: `${lost} etcd does not run on ${named(ended)}, where its data is in place: etcd-recover starts it there${loss}${plane}`,
   }
 }
 

@@ -37,9 +37,10 @@ export function recommended(judging: Judging): Advice {
   const stopped = own.filter(isStartable)
   const able = own.filter((host) => runs(host) || stopped.includes(host))
   if (stopped.length > 0 && able.length >= quorum) {
+    const start = `${names(able)} have their data, and ${quorum} of ${voters} members make a quorum: start etcd there, and nothing is lost. If that fails, run etcd-recover with way=survivor.`
     return {
       recommend: 'start',
-      because: `${names(able)} have their data, and ${quorum} of ${voters} members make a quorum: start etcd there, and nothing is lost. If that fails, run etcd-recover with way=survivor.`,
+      because: unfinishedRestore(able) || start,
       mendFirst: '',
     }
   }
@@ -59,6 +60,14 @@ export function recommended(judging: Judging): Advice {
   const { recommend, because } = restoring(judging)
   const noStart = failed.length === 0 ? '' : `A start would fail again. ${failures(failed)} `
   return { recommend, because: `${noStart}${because}`, mendFirst: '' }
+}
+
+/** A restore writes a log of term 1, and the first election raises it (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go). */
+function unfinishedRestore(able: readonly HostView[]): string {
+  const restored = able.filter(({ term, aside }) => term === 1 && aside.length > 0)
+  if (restored.length === 0) return ''
+  const former = restored.map(({ host, aside }) => `${aside.join(' or ')} on ${host}`).join('; ')
+  return `The data on ${names(restored)} comes from a restore that did not finish. A start finishes it, and LOSES WHAT WAS WRITTEN AFTER ITS SNAPSHOT. The former data is in ${former}. To keep that instead, move the data directory away on each host, rename the former one to it, and run etcd-recover again.`
 }
 
 const mend = (advice: string): Advice => ({ recommend: 'none', because: advice, mendFirst: advice })

@@ -101,6 +101,15 @@ test('if enough members have their data, starting them is enough', () => {
   expect(seen.because).toMatch(/a, b have their data, and 2 of 3 members make a quorum/)
 })
 
+test('a start that would finish an interrupted restore says what it loses', () => {
+  const restored = (name: string) => host(name, { term: 1, aside: ['/d.old'] })
+  expect(judged([restored('a'), restored('b'), gone('c')]).because).toMatch(
+    /restore that did not finish.*LOSES.*\/d\.old on a; \/d\.old on b/,
+  )
+  const served = (name: string) => host(name, { aside: ['/d.old'] })
+  expect(judged([served('a'), served('b'), gone('c')]).because).toMatch(/nothing is lost/)
+})
+
 test('with one of three members left, the possible loss of the others is reported', () => {
   const seen = judged([host('a'), gone('b'), gone('c')], { backup })
   expect(seen).toMatchObject({ recommend: 'survivor', knownRevision: 50, unreachable: ['b', 'c'] })

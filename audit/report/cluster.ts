@@ -32,11 +32,12 @@ export function clusterCollector() {
     },
     done(action: string | undefined, output: Json, seen: Seen): void {
       const survey = lostSurveyIn(action, output)
-      const members = survey ? surveyedMembers(survey) : membersIn(output)?.map(memberState)
-      const found = survey && members ? withoutQuorum(members.length) : marginIn(output)
+      const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
+      const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
+      const found = survey && members ? withoutQuorum(members.length) : marginIn(inspection)
       if (found !== undefined) margin.push({ ...seen, ...found })
       if (members === undefined) return
-      const { clusterId } = recordOf(output)
+      const { clusterId } = recordOf(inspection)
       see({ ...seen, members, ...(typeof clusterId === 'string' && clusterId !== '' && { clusterId }) })
     },
   }
@@ -49,7 +50,7 @@ function withoutQuorum(voters: number): Margin {
   return { voters, quorum, margin: -quorum }
 }
 
-function marginIn(output: Json): Margin | undefined {
+function marginIn(output: unknown): Margin | undefined {
   const { voters, quorum, margin } = recordOf(output)
   if (typeof voters !== 'number' || typeof quorum !== 'number' || typeof margin !== 'number') return undefined
   return { voters, quorum, margin }
@@ -69,7 +70,7 @@ const memberState = (member: MemberStatus): MemberState => ({
 
 /** Describes the cluster at the end of a run. After a change that nothing looked at, its state is not known. */
 export function nowText(change: ClusterChange | undefined): string {
-  if (change === undefined) return 'not known: the run did not look at the members.'
+  if (change === undefined) return 'not known: no state of the members is on record.'
   const { before, after, changesAfter } = change
   const { members, clusterId, atMs } = after
   const unknown = members.filter((member) => member.unknown).length
@@ -81,7 +82,7 @@ export function nowText(change: ClusterChange | undefined): string {
     .filter(Boolean)
     .join(', ')
   if (changesAfter === 0) return `${state}, as seen at ${moment(atMs)} UTC.`
-  return `not known: ${counted(changesAfter, 'change')} followed the last look. At ${moment(atMs)} UTC: ${state}.`
+  return `not known: the run changed members after its last look. At ${moment(atMs)} UTC: ${state}.`
 }
 
 export const hasNewId = ({ before, after }: ClusterChange): boolean =>

@@ -89,8 +89,9 @@ const legendEntry = (kind: string, height: number, word: string): Markup =>
   >`
 
 const legend = html`<p class="keys">
-  ${legendEntry('read', 4, 'reads')} ${legendEntry('change', 9, 'changes')}
-  ${legendEntry('disrupt', 11, 'disrupts or destroys')} ${legendEntry('waiting', 6, 'waits for a person')}
+  ${legendEntry('read', 4, 'a step that reads')} ${legendEntry('change', 9, 'that changes')}
+  ${legendEntry('disrupt', 11, 'that disrupts or destroys')}
+  ${legendEntry('waiting', 6, 'waits for a person')}
   <span
     ><svg class="key" width="18" height="11" aria-hidden="true">
       <rect class="wrong" fill="url(#hatch)" y="1" width="18" height="9" />

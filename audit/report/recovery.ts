@@ -58,6 +58,12 @@ export class RecoveryCollector {
       stopped: { earliestMs: lastBackupMs(survey, atMs), latestMs: atMs },
       leaderLost: leaderLostIn(survey),
       resumed: { earliestMs: this.#downMs, latestMs: latestMs === Infinity ? undefined : latestMs },
+      meanwhile:
+        probedMs > 0 && probedMs < this.#downMs
+          ? 'writes'
+          : isWatched(availability)
+            ? 'noWrite'
+            : 'notWatched',
       apiReadyMs: this.#apiReadyMs,
       source: this.#placed > 0 ? this.#source : undefined,
       now,
@@ -121,6 +127,10 @@ export class RecoveryCollector {
     }
   }
 }
+
+/** A shorter pause of the probe is not enough for an election and a write. */
+const isWatched = (measured: Availability | undefined): boolean =>
+  measured !== undefined && measured.stopped === undefined && measured.notMeasuredMs < 2000
 
 const attemptCounts: Readonly<Partial<Record<AuditEvent['name'], number>>> = {
   'action.begun': 1,

@@ -187,17 +187,9 @@ function clusterSection({ cluster }: Report): Section | undefined {
     title: 'Cluster before and after',
     blocks: [
       changesBefore > 0 &&
-        paragraph(
-          own(
-            `The state before the run is not known: ${counted(changesBefore, 'change')} came before the first look.`,
-          ),
-        ),
+        paragraph(own('The state before the run is not known: it changed members before its first look.')),
       changesAfter > 0 &&
-        paragraph(
-          own(
-            `The state after the run is not known: ${counted(changesAfter, 'change')} followed the last look.`,
-          ),
-        ),
+        paragraph(own('The state after the run is not known: it changed members after its last look.')),
       hasNewId(cluster) &&
         paragraph(
           phrase`It is a new cluster: its ID is ${code(after.clusterId)}, and was ${code(before.clusterId)}.`,

@@ -1,4 +1,5 @@
 import type { Json } from '../../dsl/program/program.ts'
+import { recordOf } from '../../dsl/text/json.ts'
 import type { Output } from '../record/event.ts'
 import {
   aside,
@@ -75,13 +76,17 @@ function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
     kind: 'details',
     style: 'step',
     open: !succeeded(status),
-    summary: phrase`${label(statuses[status])} ${summary ?? code(step)}${aside(...facts)}`,
+    summary: phrase`${label(isNotNeeded(tries.at(-1)) ? notNeeded : statuses[status])} ${summary ?? code(step)}${aside(...facts)}`,
     blocks: [
       gate !== undefined && note(phrase`Waited until ${code(gate)}`),
       ...tries.flatMap((one) => tryBlocks(one, tries.length > 1)),
     ],
   }
 }
+
+/** The inventory has nothing for the action, so it did nothing. */
+const isNotNeeded = (last: Try | undefined): boolean => recordOf(last?.output)['notConfigured'] === true
+const notNeeded = { sign: '–', word: 'not needed', tone: '' } as const
 
 const succeeded = (status: Try['status']): boolean => status === 'done' || status === 'found'
 

@@ -48,7 +48,7 @@ export async function runPage(
       <a href="${runPath(run, '/report.json')}" download>as JSON</a>
       <a href="${runPath(run, '/bundle')}" download>Bundle for verification elsewhere</a>
       <a href="/compare?a=${encodeURIComponent(run)}">Compare with another run</a>
-      ${ui !== undefined && html`<a href="${temporalPage(ui, report.answer.workflow)}" rel="noreferrer">Open in the Temporal UI</a>`}
+      ${ui !== undefined && html`<a href="${temporalPage(ui, report.answer.workflow, run)}" rel="noreferrer">Open in the Temporal UI</a>`}
     </nav>`,
     reportBody(report, (sha256) => `/blobs/${encodeURIComponent(sha256)}`),
   ])

@@ -5,7 +5,7 @@ import { verify, type VerifyOptions } from './verify.ts'
 
 /**
  * Verifies one run of a store like a bundle: its events, its blobs and its checkpoints, and only the anchors about it. Only
- * `verify` on the whole store finds missing checkpoints of other runs and changed columns. Throws `StoreError`.
+ * `verify` on the whole store finds missing checkpoints of other runs. Throws `StoreError`.
  */
 export function verifyRun(
   archive: Pick<Archive, 'eventRows' | 'checkpoints' | 'blobRows'>,

@@ -50,7 +50,7 @@ export async function checkRun(
       return found(
         `${name}: its hash is ${short(hash)} and should be ${expected}. This event or the one before it was changed, or an event between them is gone.`,
       )
-    const column = record.run === undefined ? changedColumn(row, event) : undefined
+    const column = 'seq' in row ? changedColumn(row, event) : undefined
     if (column !== undefined) return found(`${name}: ${column}`)
     if (ids.has(event.id)) return found(`${name}: an earlier event has the same ID.`)
     ids.add(event.id)

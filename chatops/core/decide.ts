@@ -22,6 +22,12 @@ export async function decideByClick(
 ): Promise<void> {
   const key = gateway.platformStore.keyOf(message)
   const question = key === undefined ? undefined : gateway.questions.get(key)
+  if (question === undefined && gateway.offers.get(key ?? '') !== undefined)
+    return void (await reply(
+      gateway,
+      caller.heard,
+      'This is a plan. Its answers are "yes" and "no". Nothing was started.',
+    ))
   if (question === undefined)
     return refuse(gateway, caller.heard, 'This question is closed. Nothing was decided.')
   const run = await findAllowedRun(gateway, caller, 'decide', question.run)
@@ -53,6 +59,14 @@ export async function decideByCommand(
 export async function cancel(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
   const run = await findAllowedRun(gateway, caller, 'decide', named)
   if (run === undefined) return
+  if (
+    named === undefined &&
+    gateway.follower.runIn(caller.heard.place) === undefined &&
+    run.by !== caller.operator
+  )
+    throw new Rejected(
+      `The only open run is ${run.id}, of ${run.by ?? 'somebody else'}. To cancel it, say "cancel ${run.id}". Nothing was done.`,
+    )
   await cancelRun(withIdentity(gateway.connection, `${caller.operator} (${caller.account})`), run.id)
   gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
   await reply(gateway, caller.heard, `${run.id} ends before its next step. Completed steps stay.`)
@@ -127,7 +141,11 @@ async function send(gateway: Gateway, caller: Caller, { run, decision, argument 
     metrics.decided(decision, 'accepted')
     // The question itself shows who clicked, except while more people are needed.
     if (heard.kind === 'text' || /more (person|people)/.test(message))
-      await reply(gateway, heard, message.replace(/ What was asked: .*$/s, ''))
+      await reply(
+        gateway,
+        heard,
+        `${message.replace(/ What was asked: .*$/s, '')}${heard.place.thread === undefined ? ` (${run.id})` : ''}`,
+      )
   } catch (error) {
     if (!(error instanceof Rejected)) throw error
     metrics.decided(decision, 'refused')

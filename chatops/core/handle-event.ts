@@ -4,11 +4,11 @@ import { accountOf, type Caller, refuse, reply } from './caller.ts'
 import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type Command, parse } from '../message/grammar.ts'
-import { giveHint } from './hint.ts'
+import { giveHint, guess } from './hint.ts'
 import { help, runbooks, runs, show, status } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, textOf } from './platform.ts'
-import { answerDraft, findDraft, givesUp, requestRun, submitForm } from './start-run.ts'
+import { answerDraft, findDraft, findDraftInRoom, givesUp, requestRun, submitForm } from './start-run.ts'
 
 /**
  * Handles an event. Handling the same event again after a crash has no second effect. Errors are answered in the room.
@@ -20,7 +20,7 @@ export async function handleEvent(gateway: Gateway, heard: ChatEvent): Promise<v
   } catch (error) {
     if (gateway.signal.aborted || error instanceof Misconfigured || !(error instanceof Error)) throw error
     const fixable = error instanceof Rejected || error instanceof Unreachable
-    await reply(gateway, heard, `⛔ ${fixable ? '' : 'The gateway has a problem: '}${error.message}`, 'error')
+    await reply(gateway, heard, `⛔ ${fixable ? '' : 'The bot has a problem: '}${error.message}`, 'error')
     if (!fixable) throw error
   }
 }
@@ -52,13 +52,15 @@ async function handle(gateway: Gateway, heard: ChatEvent): Promise<void> {
     case 'form':
       return submitForm(gateway, caller, heard.draft, heard.values)
     case 'text': {
-      const draft = findDraft(gateway, caller)
+      const isInRoom =
+        heard.addressed && heard.place.thread === undefined && /^(cancel|stop)$/i.test(heard.text)
+      const draft = isInRoom ? findDraftInRoom(gateway, caller) : findDraft(gateway, caller)
       // Here "cancel" means the request, not a run.
       if (draft !== undefined && (!parsed?.ok || givesUp(heard.text)))
         return answerDraft(gateway, caller, draft, heard.text)
       if (parsed === undefined) return giveHint(gateway, caller, heard)
       if (parsed.ok) return execute(gateway, caller, parsed.command)
-      await reply(gateway, heard, parsed.message)
+      await reply(gateway, heard, (await guess(gateway, caller, heard.text)) ?? parsed.message)
     }
   }
 }

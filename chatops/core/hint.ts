@@ -1,9 +1,11 @@
-import { parse } from '../message/grammar.ts'
+import { didYouMean } from '../../dsl/text/near.ts'
+import { isAnswerWord, parse, usages } from '../message/grammar.ts'
 import { text } from '../message/message.ts'
 import { type Caller, reply } from './caller.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { findOffer } from './offer.ts'
-import { type ChatEvent, isSamePlace } from './platform.ts'
+import { type ChatEvent, isHere } from './platform.ts'
+import { isAskedIn } from './questions.ts'
 
 /**
  * Answers a text that does not begin with a mention, if it seems to be meant for the bot. Such a text never decides
@@ -23,19 +25,46 @@ export async function giveHint(
   })
 }
 
-/** Returns the first word of a text, if it would answer a plan or a question that waits here. */
+/** Returns the word with which a text would answer what waits here: a plan, a question or a paused run. */
 function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | undefined {
-  const parsed = parse(said.replace(/[.!]+$/, ''))
+  const parsed = parse(/^\p{L}*/u.exec(said.trim())?.[0] ?? '')
   if (!parsed.ok) return undefined
   const { command } = parsed
   const { place } = caller.heard
-  const isAsked = gateway.questions
-    .all()
-    .some(({ value }) =>
-      place.thread === undefined ? value.place.room === place.room : isSamePlace(value.place, place),
-    )
-  if (command.kind === 'decide') return isAsked ? command.decision : undefined
+  if (command.kind === 'decide') {
+    const isFollowed = gateway.followedRuns.all().some(({ value }) => isHere(value.place, place))
+    return isAskedIn(gateway, place) || (isFollowed && isAnswerWord(said)) ? command.decision : undefined
+  }
   if (command.kind !== 'answer') return undefined
   if (findOffer(gateway, caller) !== undefined) return command.yes ? 'yes' : 'no'
-  return isAsked && place.thread !== undefined ? (command.yes ? 'approve' : 'reject') : undefined
+  return isAskedIn(gateway, place) && place.thread !== undefined
+    ? command.yes
+      ? 'approve'
+      : 'reject'
+    : undefined
 }
+
+/** Suggests a command for a sentence that is none. Returns undefined if nothing in it tells what is meant. */
+export async function guess(gateway: Gateway, caller: Caller, said: string): Promise<string | undefined> {
+  const words = said.toLowerCase().split(/[^\p{L}\d._-]+/u)
+  const [first = ''] = words
+  const awaited = awaitedWord(gateway, caller, said)
+  if (awaited !== undefined) return meant(awaited)
+  if (
+    Object.hasOwn(usages, first) ||
+    (didYouMean(first, Object.keys(usages)) !== undefined && first !== 'stop')
+  )
+    return undefined
+  const cluster = Object.keys((await gateway.files.inventory())?.clusters ?? {}).find((name) =>
+    words.includes(name.toLowerCase()),
+  )
+  const runbooks = [...(await gateway.files.programs()).keys()]
+  const runbook = runbooks.find((name) => words.some((word) => name === word || name === `etcd-${word}`))
+  if (runbook !== undefined) return meant(`run ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}`)
+  if (words.includes('stop')) return meant('pause RUN" or "cancel RUN')
+  const asksHow = words.some((word) => /^(wrong|ok|okay|down|health|healthy|broken|up|how)$/.test(word))
+  return asksHow || cluster !== undefined ? meant(`status ${cluster ?? ''}`.trim()) : undefined
+}
+
+const meant = (command: string): string =>
+  `Did you mean "${command}"? Say "help" for all commands. Nothing was done.`

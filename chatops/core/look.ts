@@ -58,7 +58,8 @@ export async function status(gateway: Gateway, caller: Caller, named: string | u
   const cluster = named ?? (visible.length === 1 ? visible[0] : undefined)
   if (!(await checkAllowed(gateway, caller, 'look', cluster === undefined ? [] : [cluster]))) return
   if (cluster === undefined || (clusters.length > 0 && !clusters.includes(cluster))) {
-    const problem = cluster === undefined ? 'Which cluster?' : `There is no cluster "${cluster}".`
+    const problem =
+      cluster === undefined ? 'Name the cluster: "status CLUSTER".' : `There is no cluster "${cluster}".`
     await reply(gateway, heard, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
     return
   }

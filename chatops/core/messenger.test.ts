@@ -64,7 +64,8 @@ function messengerWith(
 }
 
 test('posts one message per key, and tells the platform that an earlier attempt may have worked', async () => {
-  const { messenger, sent } = messengerWith([new Unavailable('gone', { retryAfterMs: 1 })])
+  const limited = new Unavailable('too many requests', { retryAfterMs: 1 })
+  const { messenger, sent } = messengerWith([limited, new Unavailable('gone')])
   const [first, second] = await Promise.all([
     messenger.post('k', place, plainMessage('a')),
     messenger.post('k', place, plainMessage('a')),
@@ -72,6 +73,7 @@ test('posts one message per key, and tells the platform that an earlier attempt 
   expect(first).toBe(second)
   expect(await messenger.post('k', place, plainMessage('b'))).toBe(first)
   expect(sent).toEqual([
+    { text: 'a', again: false },
     { text: 'a', again: false },
     { text: 'a', again: true },
   ])

@@ -7,6 +7,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { PlanOffer, RunRequest } from './collections.ts'
 import type { Gateway } from './gateway-parts.ts'
+import { isAskedIn } from './questions.ts'
 import { plainMessage, text } from '../message/message.ts'
 import { planMessage } from '../message/plan-message.ts'
 import { messageOf } from '../../dsl/text/text.ts'
@@ -27,7 +28,7 @@ export async function offerPlan(
     return before.answered === undefined ? messenger.edit(place, id, before.shown) : undefined
   try {
     const plan = await planRun(connection, { runbook, inputs, by, ...(cluster !== undefined && { cluster }) })
-    const offered = request.kind === 'run' && plan.verdict.kind === 'ready'
+    const offered = request.kind === 'run' && plan.verdict.kind === 'ready' && plan.lockedBy === undefined
     const shown = planMessage(plan, offered ? by : undefined)
     if (offered) {
       const { pin } = readPlan(planText(plan), 'The plan')
@@ -56,8 +57,10 @@ export async function answerOffer(
   const offer = key === undefined ? undefined : offers.get(key)
   const posted = key === undefined ? undefined : platformStore.posted(key)
   if (key === undefined || offer === undefined || typeof posted !== 'object') {
-    const expired = 'No plan waits for an answer here. It may have expired: request it again.'
-    await reply(gateway, heard, `${expired} Nothing was started.`)
+    const why = isAskedIn(gateway, heard.place)
+      ? 'A run asks a question here. Answer it with one of its own choices, such as "approve" or "reject". Nothing was decided.'
+      : 'No plan of yours waits for an answer here. If it has expired, request it again. Nothing was started.'
+    await reply(gateway, heard, why)
     return
   }
   const { wish: request, answered = heard.id } = offer

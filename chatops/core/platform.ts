@@ -59,6 +59,10 @@ export interface ChatPlace {
 export const isSamePlace = (one: ChatPlace, other: ChatPlace): boolean =>
   one.room === other.room && one.thread === other.thread
 
+/** True if `place` is the thread `here`, or anywhere in the room `here`. */
+export const isHere = (place: ChatPlace, here: ChatPlace): boolean =>
+  here.thread === undefined ? place.room === here.room : isSamePlace(place, here)
+
 /** A short key for a place, however long the platform's ids are. */
 export const placeKey = ({ room, thread = '' }: ChatPlace): string =>
   createHash('sha256').update(`${room} ${thread}`).digest('hex').slice(0, 16)

@@ -2,7 +2,7 @@ import { readEvidence } from '../../client/evidence.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { GatewayParts } from './gateway-parts.ts'
-import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
+import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
 import { accountsThatDecide } from './mentions.ts'
 import { plainMessage } from '../message/message.ts'
 import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
@@ -24,6 +24,9 @@ export async function updateQuestions(
   await showQuestion(gateway, run, place)
   await remind(gateway, run, place)
 }
+
+export const isAskedIn = ({ questions }: GatewayParts, here: ChatPlace): boolean =>
+  questions.all().some(({ value }) => isHere(value.place, here))
 
 const keyOf = ({ id, status }: RunSnapshot, place: ChatPlace): string =>
   `${id}/ask/${status?.view.waiting?.ask ?? 0}/${placeKey(place)}`

@@ -37,7 +37,10 @@ function decisionIn(
   if (heard.kind === 'form') return undefined
   if (heard.kind === 'choice') {
     const question = questions.get(platformStore.keyOf(heard.message) ?? '')
-    return question && { decision: heard.word, run: question.run }
+    // After its answer a question is forgotten, and its thread tells the run.
+    return heard.word === 'yes' || heard.word === 'no'
+      ? undefined
+      : { decision: heard.word, run: question?.run }
   }
   const parsed = parse(heard.text)
   if (!parsed.ok) return undefined

@@ -98,6 +98,14 @@ export const findDraft = ({ drafts }: Gateway, { account, heard }: Caller): Stor
       isSamePlace(value.place, heard.place),
   )
 
+/** The last request of the caller in this room, in any thread, for which the bot has asked for an input. */
+export const findDraftInRoom = ({ drafts }: Gateway, { account, heard }: Caller): StoredDraft | undefined =>
+  drafts
+    .all()
+    .findLast(
+      ({ value }) => value.account === account && value.asked !== '' && value.place.room === heard.place.room,
+    )
+
 /** Tells whether an answer takes the request back. */
 export const givesUp = (text: string): boolean => /^(no|cancel|stop|never mind)$/i.test(text.trim())
 

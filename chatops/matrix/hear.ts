@@ -89,10 +89,13 @@ async function choiceIn(context: Context, room: string, event: MatrixEvent): Pro
   const { key = '', event_id: message = '' } = event.content['m.relates_to']
   const word = wordOf(key)
   if (word === undefined) return undefined
-  // Not from the cache, because an edit may have removed the choice.
+  // Not from the cache, because an edit may have changed the choices.
   const target = await unlessRefused(context.client.event(room, message))
-  if (target?.sender !== context.self.id || !latest(target)['quorate.choices'].includes(word))
-    return undefined
+  if (target?.sender !== context.self.id) return undefined
+  // A wrong or a late choice gets an answer too. Other reactions are only talk.
+  const isMeant =
+    latest(target)['quorate.choices'].length > 0 || target.content['quorate.choices'].includes(word)
+  if (!isMeant) return undefined
   const common = commonFields(room, threadOf(target.content), event)
   const why = await whyRefused(context, room, event.sender)
   return refusedFor(why, { kind: 'choice', ...common, message, word })

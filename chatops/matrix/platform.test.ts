@@ -156,7 +156,7 @@ describeHere('Matrix, on a real Synapse', () => {
     ])
   })
 
-  test('a choice can be clicked until an edit removes it', async () => {
+  test('a click is heard, and after an edit has removed the choices only a late one of them', async () => {
     const bot = await listening()
     const choices = [
       { word: 'approve', label: 'Agree' },
@@ -178,6 +178,7 @@ describeHere('Matrix, on a real Synapse', () => {
     const place = { room: stage.room, thread: root }
     expect(await allHeard(bot)).toMatchObject([
       { kind: 'choice', message: asked, word: 'approve', place, by: { id: '@ada:localhost' } },
+      { kind: 'choice', message: asked, word: 'yes' },
       { kind: 'choice', message: asked, word: 'reject' },
     ])
     const clicked = bot.heard.length
@@ -190,8 +191,9 @@ describeHere('Matrix, on a real Synapse', () => {
       edits: 1,
       thread: root,
     })
+    await bob?.choose(asked, 'retry')
     await bob?.choose(asked, 'approve')
-    expect((await allHeard(bot)).filter(({ kind }) => kind === 'choice')).toHaveLength(clicked - 1)
+    expect((await allHeard(bot)).filter(({ kind }) => kind === 'choice')).toHaveLength(clicked)
   })
 
   test('notifies only the mentioned accounts, whatever a text contains', async () => {

@@ -23,7 +23,10 @@ export function planMessage(plan: Plan, requester?: string): Message {
       ),
       noReturn.map(({ summary, why }) => item(`no way back once "${summary}" is done: ${why}`)),
       tookMs !== undefined && item(`took ${elapsed(tookMs)} before (${runs})`),
-      lockedBy && text(`${cluster} is locked now by ${lockedBy.run} of ${lockedBy.by}.`),
+      lockedBy &&
+        text(
+          `${cluster} is locked now by ${lockedBy.run} of ${lockedBy.by}. Ask again when that run has ended.`,
+        ),
       verdict.kind === 'refused' &&
         text(`❌ The run would be refused at "${verdict.summary}": ${verdict.why} Nothing was started.`),
       // The answer replaces this last line.
@@ -47,11 +50,16 @@ function changeLines({ steps }: Plan): readonly Line[] {
       effect !== undefined && effect !== 'read' && happens !== 'no' && preview?.there !== true,
   )
   if (changes.length === 0) return [text('It would change nothing now.')]
-  const more = changes.length - MOST_STEPS
+  // In a summary, `…` stands for a value that only the run will know.
+  const shown = changes.filter(({ summary }) => !summary.includes('…')).slice(0, MOST_STEPS)
+  const more = changes.length - shown.length
+  const open = changes.some(({ summary }) => summary.includes('…'))
+    ? ', which depend on what the run finds'
+    : ''
   const checks = steps.filter(({ effect, gate }) => effect === 'read' || gate !== undefined).length
   return linesOf(
-    changes.slice(0, MOST_STEPS).map(stepLine),
-    more > 0 && item(`… and ${more} more changes`),
+    shown.map(stepLine),
+    more > 0 && item(`… and ${more} more changes${open}`),
     checks > 0 && item(`${checks} checks before, between and after`),
   )
 }

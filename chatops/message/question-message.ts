@@ -46,8 +46,8 @@ export function answeredMessage(
   asked: readonly Line[],
   decisions: readonly DecisionEntry[] | undefined,
 ): Message {
-  const answers = decisions?.map(({ decision, by, door, comment }) => {
-    const client = door.startsWith('chat:') ? '' : ` (${door})`
+  const answers = decisions?.map(({ decision, by, door, comment, signer }) => {
+    const client = door.startsWith('chat:') ? '' : ` (${door}${signer === undefined ? ', not signed' : ''})`
     return `${decidedTexts[decision] ?? decision} by ${by}${client}${comment === '' ? '' : `: ${comment}`}`
   })
   const lines =

@@ -53,7 +53,9 @@ export function endMessage(
   return {
     lines: linesOf(
       title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
-      ending !== undefined && ending.phase !== 'done' && textLines(ending.message),
+      ending !== undefined &&
+        ending.phase !== 'done' &&
+        textLines(`${ending.message}${run.by ? `\nStarted by ${run.by}.` : ''}`),
       recovery &&
         recoveryFacts(recovery).map(([name, wording]) =>
           item({ kind: 'strong', text: name }, `: ${wordingText(wording)}`),

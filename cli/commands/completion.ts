@@ -10,8 +10,9 @@ const scripts: Readonly<Record<string, string>> = {
   word=\${words[\${#words[@]}-1]}
   local IFS=$'\\n'
   COMPREPLY=($(quorate completion words -- "\${words[@]:1}" 2>/dev/null))
-  # bash begins a new word after "=".
-  [[ $word == *=* && $COMP_WORDBREAKS == *=* ]] && COMPREPLY=("\${COMPREPLY[@]#*=}")
+  # bash begins a new word after "=" and ":".
+  local head=\${word%"\${word##*[=:]}"}
+  COMPREPLY=("\${COMPREPLY[@]#"$head"}")
   [[ \${COMPREPLY[0]} == *= ]] && compopt -o nospace 2>/dev/null
   return 0
 }

@@ -106,7 +106,7 @@ async function settingsOf(
     ...onlyServer(environment, temporal.address),
     QUORATE_INVENTORY: lab.inventory,
     QUORATE_TEMPORAL_UI: temporal.uiUrl,
-    QUORATE_AUDIT_URL: recordUrl,
+    QUORATE_AUDIT_URL: setting(environment, 'QUORATE_AUDIT_URL') ?? recordUrl,
   }
 }
 

@@ -172,8 +172,12 @@ function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: Vie
     : []
 }
 
-function recoveryView({ recovery }: RunSnapshot, { columns }: ViewOptions): readonly string[] {
-  if (recovery === undefined) return []
+function recoveryView(
+  { id, recovery, terminated }: RunSnapshot,
+  { columns }: ViewOptions,
+): readonly string[] {
+  if (recovery === undefined)
+    return terminated ? [plainLine(`What it left behind: quorate audit report ${id}`)] : []
   return [
     '',
     ...recoveryFacts(recovery).flatMap(([name, wording]) =>

@@ -58,7 +58,9 @@ export function availabilityLines(measured: Availability): readonly string[] {
   return [
     line('writes', writes, measured),
     line('reads', reads, measured),
-    ...(notMeasuredMs >= 100 ? [`not measured for ${elapsed(notMeasuredMs)}: no worker was available`] : []),
+    ...(notMeasuredMs >= 100
+      ? [`not measured for ${elapsed(notMeasuredMs)}: the worker was away or too busy`]
+      : []),
     ...(stopped === undefined ? [] : [`the measurement stopped: ${stopped}`]),
   ]
 }
@@ -73,7 +75,7 @@ function line(kind: string, answered: RequestStats, { sinceMs }: Availability): 
     `unavailable ${unavailableMs === 0 ? 'never' : `for ${elapsed(unavailableMs)}`}`,
     `${number(acknowledged)} acknowledged`,
     failures(answered),
-    ...(lead > unavailableFromMs ? [`the first after ${elapsed(lead)}`] : []),
+    ...(lead > unavailableFromMs ? [`the first success after ${elapsed(lead)}`] : []),
   ].join(', ')
 }
 

@@ -13,6 +13,8 @@ export interface Recovery {
   readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
   /** When it took writes again. Without `latestMs` the run never saw that. */
   readonly resumed: Between & { readonly earliestMs: number }
+  /** What a probe saw before etcd was started. Without one, the cluster may have served between two looks. */
+  readonly meanwhile: 'noWrite' | 'writes' | 'notWatched'
   /** When all API servers of Kubernetes were seen ready again. */
   readonly apiReadyMs?: number | undefined
   /** The data that the run put in place. Missing if it put none. */
@@ -72,10 +74,17 @@ function wrongWording({ wrong, unproven }: Recovery): Wording {
   return [quorum, { quoted: states }]
 }
 
-function outageText({ stopped, resumed }: Recovery): string {
-  const least = `at least ${elapsed(Math.max(0, resumed.earliestMs - stopped.latestMs))}`
-  if (stopped.earliestMs === undefined || resumed.latestMs === undefined) return least
-  return `${least}, at most ${elapsed(resumed.latestMs - stopped.earliestMs)}`
+function outageText({ stopped, resumed, meanwhile }: Recovery): string {
+  const leastMs = resumed.earliestMs - stopped.latestMs
+  const limits = [
+    leastMs >= 1000 &&
+      meanwhile !== 'writes' &&
+      `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless it served between two looks)' : ''}`,
+    stopped.earliestMs !== undefined &&
+      resumed.latestMs !== undefined &&
+      `at most ${elapsed(resumed.latestMs - stopped.earliestMs)}`,
+  ].filter(Boolean)
+  return `${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
 }
 
 function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost }: Recovery): Wording {
@@ -93,7 +102,7 @@ function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost }: Recov
 
 function resumedText({ resumed: { earliestMs, latestMs }, apiReadyMs }: Recovery): string {
   if (latestMs === undefined)
-    return `not known: the run saw no write. None was possible until ${utc(earliestMs)}.`
+    return `not known: the run saw no write. None was possible at ${utc(earliestMs)}.`
   const api =
     apiReadyMs === undefined ? '' : ` The API servers of Kubernetes were ready at ${utc(apiReadyMs)}.`
   return `between ${utc(earliestMs)} and ${utc(latestMs)}.${api}`

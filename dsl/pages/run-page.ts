@@ -9,8 +9,9 @@ export interface UiNamespace {
 export const runsPage = ({ base, namespace }: UiNamespace): string =>
   `${base.replace(/\/+$/, '')}/namespaces/${encodeURIComponent(namespace)}/workflows`
 
-/** The URL of one run. */
-export const runPage = (ui: UiNamespace, id: string): string => `${runsPage(ui)}/${encodeURIComponent(id)}`
+/** The URL of a run. Several runs may have one ID: without the `key` of one, the UI opens the newest. */
+export const runPage = (ui: UiNamespace, id: string, key?: string): string =>
+  `${runsPage(ui)}/${encodeURIComponent(id)}${key === undefined ? '' : `/${encodeURIComponent(key)}/timeline`}`
 
 /** The UI address of Temporal Cloud, if the server belongs to it. Other servers do not reveal theirs. */
 export function cloudUi(address: string): string | undefined {

@@ -12,5 +12,6 @@ export function isAmong(person: string, names: readonly string[]): boolean {
 /** The name without its machine and in lower case: `ada` for `Ada@laptop`. */
 export const personOf = (name: string): string => name.toLowerCase().replace(/@.*$/, '').trim()
 
-/** True for what stands in for a missing name: `someone`, or the identity of a client, such as `4711@laptop`. */
-export const isUnnamed = (name: string): boolean => /^(|someone|\d+|webui|temporal-.*)$/.test(personOf(name))
+/** True for what stands in for a missing name: `someone`, `…`, or the identity of a client, such as `4711@laptop`. */
+export const isUnnamed = (name: string): boolean =>
+  /^(\P{L}*|someone|webui|temporal-.*)$/u.test(personOf(name))

@@ -16,7 +16,7 @@ export function unanswerable(
     const { key, by } = step
     const notRequester =
       step.kind === 'approve' && (step.notRequester === true || policy?.requesterApproves === false)
-    if (notRequester && isUnnamed(requester)) return [needsName(`Step "${key}"`)]
+    if (notRequester && isUnnamed(requester)) return [needsName('This run')]
     if (by === undefined) return []
     const unknown = by.filter((role) => !Object.hasOwn(policy?.roles ?? {}, role))
     if (unknown.length > 0) return [unknownRole(key, unknown, policy)]

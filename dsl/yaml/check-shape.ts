@@ -60,6 +60,13 @@ function problemsOf(context: Context, issue: Issue): readonly Problem[] {
     return issue.keys.slice(0, maxUnknownKeys).map((key) => unknownKey(context, path, key, known))
   }
   if (issue.code === 'invalid_key') return [invalidName(context, path, issue)]
+  const fitting =
+    issue.code === 'invalid_union' ? issue.errors.filter((one) => expectedType(one).length === 0) : []
+  // If the value has the type of only one option, the mistakes are those against that option.
+  if (fitting.length === 1 && nodeAt(node, path).kind === 'map')
+    return fitting
+      .flat()
+      .flatMap((inner) => problemsOf(context, { ...inner, path: [...path, ...inner.path] }))
   const missingFrom = parentWithoutKey(node, path)
   return missingFrom === undefined
     ? [problemAt(source, nodeAt(node, path).range, complaintOf(context, issue, path))]

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Browser, Page } from 'playwright-core'
+import { runPage } from '../../dsl/pages/run-page.ts'
 import { runWithId, startRun, startWorld, until, whoIsWhere, type World } from '../support/world.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { browserPath, launchBrowser, shot } from '../support/browser.ts'
@@ -124,7 +125,14 @@ withBrowser('the Temporal UI as the only client', () => {
     }
     await untilLeaderless(world)
     await openDetails('quorate-START-HERE', /The quorum is lost/)
-    const unnamed = await start('Start etcd-recover', (input) => input)
+    const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
+    await inspection.result()
+    const { runId } = await inspection.handle.describe()
+    await page.goto(runPage({ base: world.temporal.uiUrl, namespace: 'default' }, inspection.id, runId))
+    await page.getByText('User Metadata').first().click()
+    await details().getByText('Start etcd-recover').waitFor()
+    await shot(page, 'ui-inspected.png')
+    const unnamed = await start('Start etcd-recover', (input) => input.replace('"by":""', '"by":"…"'))
     expect(await failureOf(runWithId(world.connection, unnamed).handle)).toMatchObject({
       type: 'InputError',
       stack: '',
@@ -142,6 +150,11 @@ withBrowser('the Temporal UI as the only client', () => {
       .getByText(/WAITS FOR AN APPROVAL: recover \(way: survivor\)/)
       .first()
       .waitFor()
+    await expect(
+      run.handle.executeUpdate('approve', { args: [{ by: '…', comment: '…' }] }),
+    ).rejects.toMatchObject({
+      cause: { message: 'Put your name in "by".' },
+    })
     await update('approve', { by: 'ada', comment: 'my own' })
     await page
       .getByText(/ada started this run, so another person/)

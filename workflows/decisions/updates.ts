@@ -99,7 +99,9 @@ function onceLoaded<Answer>(run: Decidable, decide: () => Answer): Answer | Prom
 const mostRefused = 200
 
 function validate(run: Decidable, raw: unknown): void {
-  argumentOf(raw)
+  const { by } = argumentOf(raw)
+  // People paste the example of a page as it is.
+  if (by !== undefined && !/[\p{L}\p{N}]/u.test(by)) throw rejection('Put your name in "by".')
   if (run.journal.refused < mostRefused) return
   throw rejection(
     `This run accepts no more decisions, because ${mostRefused} were refused already. To end it, cancel it (\`quorate cancel\`).`,

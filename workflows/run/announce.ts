@@ -135,7 +135,9 @@ function announceEnd(session: RunSession, event: 'done' | 'failed', message: str
   const { recovery, requester, startedMs } = session
   const outcome = event === 'done' ? 'done' : phaseWords[session.phase]
   const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${requester}`}.`
-  const text = [head, message, ...(recovery ? recoveryLines(recovery) : [])].filter(Boolean).join('\n')
+  const text = [`${head} ${message}`.trim(), ...(recovery ? recoveryLines(recovery) : [])]
+    .filter(Boolean)
+    .join('\n')
   return announce(
     session,
     { event, name: 'end', step: '', text },

@@ -26,6 +26,8 @@ export interface ChecklistInput {
   readonly reportUrl?: string | undefined
   /** The figures of a recovery, as lines. */
   readonly recovery?: readonly string[] | undefined
+  /** The outputs of a run that is done, as Markdown. */
+  readonly outputs?: readonly string[] | undefined
   readonly pausedBy?: string
   readonly queuedBehind?: LockHolder
   /** The end of the run, in sentences. */
@@ -37,14 +39,15 @@ export interface ChecklistInput {
 /**
  * The state of a run as Markdown, for the workflow's current details. It begins with what the run waits for and which
  * decisions are possible; the steps follow. Texts from runbooks, inputs and hosts are escaped. The size is limited to
- * about 20 kB.
+ * about 40 kB.
  */
 export function checklist(input: ChecklistInput): string {
-  const { title, view, availability = [] } = input
+  const { title, view, availability = [], outputs = [] } = input
   const head = [`**${escaped(title)}**: ${phaseWords[view.phase]}`, ...origin(input), ...situation(input)]
   const measured = ['Availability:', ...availability].map((text) => escaped(text)).join('\n\n')
   const foot = availability.length === 0 ? '' : `\n${measured}\n`
-  return `${withFlagsAsCode(head.join('\n\n'))}\n\n${steps(view.steps).join('\n')}\n${foot}`
+  const parts = [withFlagsAsCode(head.join('\n\n')), ...outputs, ...(outputs.length > 0 ? ['Steps:'] : [])]
+  return `${parts.join('\n\n')}\n\n${steps(view.steps).join('\n')}\n${foot}`
 }
 
 function origin({ by, reason, reportUrl }: ChecklistInput): readonly string[] {

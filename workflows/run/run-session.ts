@@ -66,6 +66,7 @@ export class RunSession implements Decidable {
   #sight: ClusterStatus | undefined
   #availability: Availability | undefined
   #recovery: Recovery | undefined
+  #outputs: readonly string[] | undefined
   /** The number of questions whose notices are not all sent. */
   announcing = 0
   cancelRequested = false
@@ -250,6 +251,11 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
+  showOutputs(lines: readonly string[]): void {
+    this.#outputs = lines
+    this.#refresh()
+  }
+
   /** Keeps the members that a step has read. */
   saw(members: readonly MemberStatus[] | undefined): void {
     if (members !== undefined) this.#sight = { atMs: Date.now(), members }
@@ -330,6 +336,7 @@ export class RunSession implements Decidable {
         view: this.#viewNow,
         by: this.requester,
         reason: memoOf().reason,
+        outputs: this.#outputs,
         reportUrl: this.#loaded?.reportUrl,
         recovery: this.#recovery && recoveryLines(this.#recovery),
         ...(this.#pause ? { pausedBy: this.#pause.by } : {}),

@@ -33,6 +33,8 @@ import { runPreflight } from './preflight-activity.ts'
 import { holdLock } from './run-lock.ts'
 import { overridesSaid } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
+import { besideRecovery } from '../../dsl/inventory/recovery.ts'
+import { nextLines, outputLines } from './output-lines.ts'
 import { RunSession } from './run-session.ts'
 import { TemporalPorts } from './temporal-ports.ts'
 import { openUpdates } from '../decisions/updates.ts'
@@ -241,6 +243,10 @@ async function release(lock: Lock | undefined): Promise<void> {
 
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {
   if (end.kind !== 'done') throw ending(session, end)
+  session.showOutputs([
+    ...outputLines(session.recovery ? besideRecovery(end.outputs) : end.outputs),
+    ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
+  ])
   const { steps, overrides } = session.status().view
   const count = (status: StepStatus): number => steps.filter((step) => step.status === status).length
   return {

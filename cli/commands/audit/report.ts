@@ -19,7 +19,7 @@ export const report: Command = {
 everything on record about the run, and \`quorate audit verify FILE\` checks it anywhere. Without --out, md and json go
 to stdout, the others to RUN.html and RUN.quorate-audit. Exit code 1 means that somebody changed the record of the run.`,
   flags: {
-    format: { type: 'string', value: 'FORMAT', help: 'html, md, json or bundle (default md)' },
+    format: { type: 'string', value: 'html|md|json|bundle', help: 'the format (default md)' },
     full: { type: 'boolean', help: 'for md: also show the commands of steps that succeeded' },
     out: { type: 'string', short: 'o', value: 'FILE', help: 'write the report to this file' },
     ...trustFlags,
