@@ -9,7 +9,7 @@ export default {
   roots: [
     'dsl',
     'workflows',
-    'rehearsal',
+    'runbook-tests',
     'activities',
     'audit',
     'worker',

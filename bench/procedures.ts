@@ -3,7 +3,7 @@
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 import { prepareAnsible } from './ansible.ts'
 import { LOOKS, type Procedure, procedures } from './comparisons.ts'
 import { createData } from './data.ts'

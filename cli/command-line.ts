@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { nearest } from '../dsl/text/near.ts'
+import { nearest } from '../dsl/util/near.ts'
 import { type Command, commonFlags, type Flags, UsageError } from './command.ts'
 
 export interface CommandLine {

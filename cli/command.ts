@@ -1,4 +1,4 @@
-import { suggest } from '../dsl/text/near.ts'
+import { suggest } from '../dsl/util/near.ts'
 import type { ExitCode } from './exit-codes.ts'
 import type { Terminal } from './view/terminal.ts'
 

@@ -1,4 +1,4 @@
-import { durationHint, parseDuration } from '../dsl/text/duration.ts'
+import { durationHint, parseDuration } from '../dsl/util/duration.ts'
 import { type Flags, UsageError } from './command.ts'
 
 /** Returns the value of `--limit`. Throws `UsageError` unless it is a whole number above 0. */

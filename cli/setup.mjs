@@ -63,7 +63,7 @@ const STAMP = '.quorate-stamp'
 const ROOMS = [
   'dsl',
   'workflows',
-  'rehearsal',
+  'runbook-tests',
   'activities',
   'audit',
   'worker',

@@ -9,7 +9,7 @@ import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
 import { attributeNames } from '../worker/search-attributes.ts'
 import { createStackLab, type LabKind, type StackLab } from './stack-lab.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 export interface StackOptions {
   /** Contains all files of the stack. Two stacks cannot share it. */

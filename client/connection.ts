@@ -1,10 +1,10 @@
 import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
-import { endpointOf } from '../dsl/text/address.ts'
+import { endpointOf } from '../dsl/util/address.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
 import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** The task queue of all Quorate workers. */
 export const taskQueue = 'quorate'

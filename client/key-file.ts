@@ -7,7 +7,7 @@ import {
 } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { errorCodeOf, messageOf } from '../dsl/text/text.ts'
+import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 
 /**
  * Opens the Ed25519 key in a PEM file, readable by its owner only. The first call creates the key, and its public half in

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import { canonicalText } from '../dsl/text/canonical.ts'
+import { canonicalText } from '../dsl/util/canonical.ts'
 import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
 import { Rejected } from './errors.ts'

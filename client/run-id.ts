@@ -1,5 +1,5 @@
 import { createHash, randomInt } from 'node:crypto'
-import { listed } from '../dsl/text/near.ts'
+import { listed } from '../dsl/util/near.ts'
 import { Rejected } from './errors.ts'
 
 /** Creates a readable ID such as `etcd-migrate-node-demo-kfwtz`. */

@@ -4,7 +4,7 @@ import { type Availability, availabilityIn } from '../dsl/inventory/availability
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import { withoutHelpers } from '../dsl/pages/run-page.ts'
-import { recordOf } from '../dsl/text/json.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, taskQueue } from './connection.ts'

@@ -3,7 +3,7 @@ import { type SignedDecision, signedText } from '../dsl/policy/signed-decision.t
 import type { DecisionSignature } from '../workflows/contract/run-api.ts'
 import { Rejected } from './errors.ts'
 import { openKeyFile } from './key-file.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** Signs decisions for the people whom the policy lists under this signer. Keep the key secret. */
 export interface SigningKey {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 import { describeRun, type RunSnapshot } from './run.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 export type RunUpdate =
   | { readonly kind: 'seen'; readonly run: RunSnapshot }

@@ -16,7 +16,7 @@ const { referencePages } = await import('../dist/dsl/pages/reference.js')
 const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks.js')
 const { actionJsonSchema, inventoryJsonSchema, kindJsonSchema, policyJsonSchema, runbookJsonSchema } =
   await import('../dist/dsl/pages/json-schema.js')
-const { testJsonSchema } = await import('../dist/rehearsal/test-json-schema.js')
+const { testJsonSchema } = await import('../dist/runbook-tests/test-json-schema.js')
 
 const runbooks = await findRunbooks([ownRunbooks()], catalogue)
 const texts = new Map(runbooks.map(({ file, text }) => [file, text]))

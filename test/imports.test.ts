@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { breaches, circles, floors, rules, sourceFiles, upwards } from './support/rooms.ts'
+import { breaches, circles, floors, rules, sourceFiles, upwards } from './support/import-rules.ts'
 
 const root = resolve(__dirname, '..')
 
@@ -53,15 +53,15 @@ describe('the check finds', () => {
   })
 
   test('an import from a directory above, and a cycle', () => {
-    mkdirSync(join(planted, 'dsl/text'))
+    mkdirSync(join(planted, 'dsl/util'))
     mkdirSync(join(planted, 'dsl/yaml'))
-    writeFileSync(join(planted, 'dsl/text/a.ts'), `import type { B } from '../yaml/b.ts'\n`)
-    writeFileSync(join(planted, 'dsl/yaml/b.ts'), `import { a } from '../text/a.ts'\n`)
+    writeFileSync(join(planted, 'dsl/util/a.ts'), `import type { B } from '../yaml/b.ts'\n`)
+    writeFileSync(join(planted, 'dsl/yaml/b.ts'), `import { a } from '../util/a.ts'\n`)
     const [found, cycles] = [upwards(planted), circles(planted)]
-    rmSync(join(planted, 'dsl/text'), { recursive: true })
+    rmSync(join(planted, 'dsl/util'), { recursive: true })
     rmSync(join(planted, 'dsl/yaml'), { recursive: true })
-    expect(found).toEqual(['dsl/text/a.ts → dsl/yaml/b.ts: yaml is not below text'])
-    expect(cycles).toEqual(['dsl/text/a.ts → dsl/yaml/b.ts → dsl/text/a.ts'])
+    expect(found).toEqual(['dsl/util/a.ts → dsl/yaml/b.ts: yaml is not below util'])
+    expect(cycles).toEqual(['dsl/util/a.ts → dsl/yaml/b.ts → dsl/util/a.ts'])
   })
 })
 
@@ -105,7 +105,7 @@ describe('the compiler, with the settings for the sandbox of Temporal,', () => {
     ['node:fs', `export { readFileSync } from 'node:fs'`, 'TS2591'],
     [
       'the type of an activity',
-      `import type { Action } from '../activities/action/action.ts'\nexport type A = Action`,
+      `import type { Action } from '../activities/engine/action/action.ts'\nexport type A = Action`,
       'TS6307',
     ],
   ])('refuses %s', (_what, text, code) => {

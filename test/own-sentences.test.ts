@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { redactShapes } from '../activities/redact/shapes.ts'
-import { sourceFiles } from './support/rooms.ts'
+import { redactShapes } from '../activities/common/redact/shapes.ts'
+import { sourceFiles } from './support/import-rules.ts'
 
 /** The redactor takes the word after "password:" for a secret, so no sentence of Quorate may have that shape. */
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { expect, jest, test } from '@jest/globals'
-import type { Action } from '../activities/action/action.ts'
+import type { Action } from '../activities/engine/action/action.ts'
 import { catalogue } from '../activities/catalogue.ts'
-import { recordOf } from '../dsl/text/json.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import { type Binding, moduleAt, refusalsReachedFrom } from './support/refusal-sites.ts'
 
 /** A changing action refuses only through a guard or a declared precondition, so that a run knows it at its start. */
@@ -13,7 +13,7 @@ const activities = resolve(__dirname, '../activities')
 
 /** The engine's own refusals, for every action: an invalid input, a name that the inventory lacks, a failed login to a host or to etcd. */
 const ofTheEngine =
-  /^(action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|redact\/secret-value\.ts secretValue$)/
+  /^(engine\/action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|common\/redact\/secret-value\.ts secretValue$)/
 
 const changing = [...moduleAt(join(activities, 'catalogue.ts')).imports.values()].flatMap((binding) => {
   const action = jest.requireActual<Record<string, Action>>(binding.file)[binding.name]

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
-import { snapshotFunctions } from '../activities/backup/snapshot-script.ts'
+import { snapshotFunctions } from '../activities/etcd/backup/snapshot-script.ts'
 import { hashesArgv, hashesInput, parseHashes } from '../activities/host/copy/copy-hashes.ts'
 import { blockBytes, type Entry } from '../activities/host/copy/copy-manifest.ts'
-import { logEnd } from '../activities/host/files/data-directories.ts'
+import { logEnd } from '../activities/etcd/host/data-directories.ts'
 import type { RemoteHost } from '../activities/host/ssh/remote-host.ts'
 
 // Some scripts use Python if a host has it. They must give the same results without it.

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@temporalio/client'
-import { secrets } from '../activities/redact/secrets.ts'
+import { secrets } from '../activities/common/redact/secrets.ts'
 import { openAnchors } from '../audit/verify/anchor.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import { type Collector, createCollector } from '../audit/collect/collector.ts'

@@ -2,10 +2,10 @@ import { homedir } from 'node:os'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { z } from 'zod'
-import { endpointOf, pageUrl } from '../dsl/text/address.ts'
-import { durationHint, parseDuration } from '../dsl/text/duration.ts'
+import { endpointOf, pageUrl } from '../dsl/util/address.ts'
+import { durationHint, parseDuration } from '../dsl/util/duration.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** The settings of a worker. Paths are absolute. */
 export interface Configuration {

@@ -1,6 +1,6 @@
 import type { Client, WorkflowHandle } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
-import { recordOf } from '../dsl/text/json.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import type { Durations } from '../workflows/contract/plan.ts'
 
 /**

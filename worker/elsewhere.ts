@@ -6,7 +6,7 @@ import {
   type WorkflowHandle,
 } from '@temporalio/client'
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
-import type { ElsewhereCall } from '../activities/action/action.ts'
+import type { ElsewhereCall } from '../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../activities/common/failure.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../workflows/contract/ports.ts'

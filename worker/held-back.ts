@@ -1,10 +1,10 @@
 import { appendFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createHash } from 'node:crypto'
-import type { RecordPort } from '../activities/action/record.ts'
+import type { RecordPort } from '../activities/engine/action/record.ts'
 import { turns } from '../activities/common/turns.ts'
 import type { NewEvent } from '../audit/record/event.ts'
-import { errorCodeOf, messageOf } from '../dsl/text/text.ts'
+import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Collected, Collector } from '../audit/collect/collector.ts'
 import type { RetentionSight } from '../audit/collect/retention.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 export interface CollectingOptions {
   readonly collector: Pick<Collector, 'pass'>

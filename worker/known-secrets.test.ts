@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { secrets } from '../activities/redact/secrets.ts'
+import { secrets } from '../activities/common/redact/secrets.ts'
 import { readConfiguration } from './configuration.ts'
 import { learnSettings } from './known-secrets.ts'
 

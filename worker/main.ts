@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
-import { secrets } from '../activities/redact/secrets.ts'
+import { secrets } from '../activities/common/redact/secrets.ts'
 import { StoreError } from '../audit/record/store.ts'
 import {
   type Configuration,
@@ -11,7 +11,7 @@ import {
 import { learnSettings } from './known-secrets.ts'
 import { workerLogger } from './log.ts'
 import { type RunningWorker, startWorker, UnreachableError } from './start-worker.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /**
  * Runs a worker until SIGINT or SIGTERM, and returns the exit code: 0 after a signal, 2 for invalid settings, an

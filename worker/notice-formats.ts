@@ -1,4 +1,4 @@
-import { oneLine, shortened } from '../dsl/text/text.ts'
+import { oneLine, shortened } from '../dsl/util/text.ts'
 import type { NoticeEvent } from '../workflows/contract/notices.ts'
 
 /** A notice in Quorate's own format. It is the body of a POST request, or a line in a file. */

@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
-import { mapValues } from '../dsl/text/json.ts'
+import { mapValues } from '../dsl/util/json.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { notifyChannels } from './notify.ts'
 

@@ -1,14 +1,14 @@
 import { appendFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { secretValue } from '../activities/redact/secret-value.ts'
-import { secrets } from '../activities/redact/secrets.ts'
+import { secretValue } from '../activities/common/redact/secret-value.ts'
+import { secrets } from '../activities/common/redact/secrets.ts'
 import { reportPage, runPage, type UiNamespace } from '../dsl/pages/run-page.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { NoticeResult } from '../workflows/contract/ports.ts'
 import { type Channel, type Channels, wants } from './channels.ts'
 import { type NoticeBody, noticeFormats } from './notice-formats.ts'
-import { isRecord, own, recordOf } from '../dsl/text/json.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { isRecord, own, recordOf } from '../dsl/util/json.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** The addresses for the links in notices, as far as they are known. */
 export interface NoticeLinks {

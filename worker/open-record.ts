@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { RecordPort } from '../activities/action/record.ts'
+import type { RecordPort } from '../activities/engine/action/record.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import { openStore } from '../audit/record/open.ts'
 import type { Configuration } from './configuration.ts'

@@ -6,7 +6,7 @@ import { type OwnKind, readOwnKind } from '../dsl/compile/own-kind.ts'
 import type { Checked } from '../dsl/yaml/problem.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 export interface Own {
   readonly actions: readonly OwnAction[]

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { type Client, WorkflowNotFoundError } from '@temporalio/client'
 import { InputError } from '../activities/common/failure.ts'
-import { canonicalText } from '../dsl/text/canonical.ts'
+import { canonicalText } from '../dsl/util/canonical.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
 import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Loaded } from './load.ts'

@@ -1,5 +1,5 @@
 import { activityInfo } from '@temporalio/activity'
-import type { RecordPort } from '../activities/action/record.ts'
+import type { RecordPort } from '../activities/engine/action/record.ts'
 import { programText, runBegan, evidenceEvent } from '../audit/record/from-run.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest } from '../workflows/contract/run-api.ts'
 

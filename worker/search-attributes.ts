@@ -1,7 +1,7 @@
 import type { NativeConnection } from '@temporalio/worker'
 import { cloudUi } from '../dsl/pages/run-page.ts'
 import type { TemporalSettings } from './configuration.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** `INDEXED_VALUE_TYPE_KEYWORD` of Temporal's API, temporal/api/enums/v1/common.proto. */
 const keyword = 2

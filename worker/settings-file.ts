@@ -1,6 +1,6 @@
 import { InputError } from '../activities/common/failure.ts'
 import { readTextSync } from '../activities/common/text-file.ts'
-import { errorCodeOf, messageOf } from '../dsl/text/text.ts'
+import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
 import type { Problem } from '../dsl/yaml/problem.ts'
 

@@ -1,10 +1,10 @@
 import { Client } from '@temporalio/client'
 import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
 import { catalogue } from '../activities/catalogue.ts'
-import { allowedAddresses } from '../activities/http/allowed.ts'
-import { createEnvironment } from '../activities/action/environment.ts'
-import { kindFrom } from '../activities/kind/own-kind.ts'
-import { actionFrom } from '../activities/own/own-action.ts'
+import { allowedAddresses } from '../activities/common/http/allowed.ts'
+import { createEnvironment } from '../activities/engine/action/environment.ts'
+import { kindFrom } from '../activities/custom/custom-kind.ts'
+import { actionFrom } from '../activities/custom/custom-action.ts'
 import { readRecovery } from '../audit/report/build.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { keepCatalogue } from './keep-catalogue.ts'
@@ -21,7 +21,7 @@ import { loadOwn } from './own-actions.ts'
 import { ownRunbooks } from './runbooks.ts'
 import { searchAttributes } from './search-attributes.ts'
 import { workflowTime } from './workflow-time.ts'
-import { messageOf } from '../dsl/text/text.ts'
+import { messageOf } from '../dsl/util/text.ts'
 
 /** Temporal does not answer. The message contains the address and says what to do. */
 export class UnreachableError extends Error {

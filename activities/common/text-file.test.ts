@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decoded, encodedLike } from './text-file.ts'
-import { workerFiles } from '../execute/worker-files.ts'
+import { workerFiles } from '../engine/execute/worker-files.ts'
 
 const text = 'name: café € 😀\n'
 const utf16 = (content: string) => Buffer.from(content, 'utf16le')

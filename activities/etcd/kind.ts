@@ -1,10 +1,10 @@
 import { membersIn } from '../../dsl/inventory/member-status.ts'
-import type { ClusterKind } from '../action/kind.ts'
+import type { ClusterKind } from '../engine/action/kind.ts'
 import { guardDisruption, guardTaking } from './guard/guard.ts'
 import { guardQuorumLost } from './guard/quorum-lost.ts'
-import { snapshotOf } from './look/fingerprint.ts'
-import { inspectCluster } from './look/inspect.ts'
-import type { Inspection } from './look/inspection.ts'
+import { snapshotOf } from './inspect/fingerprint.ts'
+import { inspectCluster } from './inspect/inspect.ts'
+import type { Inspection } from './inspect/inspection.ts'
 
 /** The built-in kind of cluster. */
 export const etcdKind: ClusterKind = {

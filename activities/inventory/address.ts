@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { setAddress } from '../../dsl/inventory/set-address.ts'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { yes } from '../common/answer.ts'
 import { clusterNamed, hostNamed, layoutOn } from '../common/look-up.ts'
 import { knownHostName, knownKeys } from '../host/ssh/known-hosts.ts'

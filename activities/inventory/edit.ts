@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Edited } from '../../dsl/inventory/inventory-edit.ts'
-import type { ActionContext, Precondition } from '../action/action.ts'
+import type { ActionContext, Precondition } from '../engine/action/action.ts'
 import { no, yes } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'

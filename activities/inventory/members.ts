@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { addMember, removeMember, returnHost } from '../../dsl/inventory/change-members.ts'
 import { setScheme } from '../../dsl/inventory/set-scheme.ts'
-import { defineAction } from '../action/action.ts'
+import { defineAction } from '../engine/action/action.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 
 const addition: InventoryEdit<Parameters<typeof addMember>[1]> = {

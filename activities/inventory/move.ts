@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { moveMember } from '../../dsl/inventory/move-member.ts'
-import { defineAction } from '../action/action.ts'
+import { defineAction } from '../engine/action/action.ts'
 import { checkHost, clusterNamed, hostOfMember } from '../common/look-up.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { access, readFile, realpath, stat, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { errorCodeOf } from '../../dsl/text/text.ts'
+import { errorCodeOf } from '../../dsl/util/text.ts'
 import { type Answer, no, unknown, yes } from '../common/answer.ts'
 
 /**

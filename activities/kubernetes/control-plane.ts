@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path/posix'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../action/action.ts'
+import type { ActionContext } from '../engine/action/action.ts'
 import { type Answer, unknown, unlessProblems } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'

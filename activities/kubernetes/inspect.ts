@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { allOf, type Answer, yes } from '../common/answer.ts'
 import { ActionError, attempt } from '../common/failure.ts'
 import { clusterNamed, layoutOn, memberOn } from '../common/look-up.ts'

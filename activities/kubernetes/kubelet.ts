@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { defineAction } from '../action/action.ts'
-import { jobKey } from '../action/job-key.ts'
+import { defineAction } from '../engine/action/action.ts'
+import { jobKey } from '../engine/action/job-key.ts'
 import { folderOn, inFolder, isManageable } from './control-plane.ts'
 
 export const kubeletRestart = defineAction({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../action/action.ts'
-import { jobKey } from '../action/job-key.ts'
+import { type ActionContext, defineAction } from '../engine/action/action.ts'
+import { jobKey } from '../engine/action/job-key.ts'
 import { components, folderOn, inFolder, isManageable } from './control-plane.ts'
 
 const shared = {

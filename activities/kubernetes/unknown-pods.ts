@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../action/action.ts'
+import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { ActionError, attempt } from '../common/failure.ts'
 import { hostNamed } from '../common/look-up.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'

@@ -1,6 +1,6 @@
 import { defaultPayloadConverter } from '@temporalio/common'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
-import { isRecord, type Json, recordOf } from '../../dsl/text/json.ts'
+import { isRecord, type Json, recordOf } from '../../dsl/util/json.ts'
 import type {
   EvidenceRequest,
   FailureDetails,

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client'
-import { durationText } from '../../dsl/text/duration.ts'
+import { durationText } from '../../dsl/util/duration.ts'
 import type { Store } from '../record/store.ts'
 import { endedRuns, isSealed } from './collector.ts'
 import { keyOf } from './fetch-run.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
-import { canonicalText } from '../../dsl/text/canonical.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { isCanonical, link, noHash } from './chain.ts'
 

@@ -1,7 +1,7 @@
 // Events are hashed as text, because a changed type or default of a column would break hashes over columns. A chain is
 // enough: a run has hundreds of events, and `sha256sum` can follow it by hand. A Merkle tree pays off with millions.
 import { createHash } from 'node:crypto'
-import { canonicalText } from '../../dsl/text/canonical.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import type { Checkpoint, StoredCheckpoint, StoredEvent } from './store.ts'
 

@@ -1,4 +1,4 @@
-import { type Json, recordOf } from '../../dsl/text/json.ts'
+import { type Json, recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from './event.ts'
 
 /** Searchable copies of an event's fields. Verification compares them with the event's text. */

@@ -1,5 +1,5 @@
-import { recordOf } from '../../dsl/text/json.ts'
-import { errorCodeOf } from '../../dsl/text/text.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { errorCodeOf } from '../../dsl/util/text.ts'
 import { StoreError } from './store.ts'
 
 /**

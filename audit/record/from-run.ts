@@ -1,4 +1,4 @@
-import { canonicalText } from '../../dsl/text/canonical.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'

@@ -1,7 +1,7 @@
 import { type ClusterModel, differencesOf, type MemberDifference } from '../../dsl/inventory/cluster-model.ts'
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import type { ClusterChange, ClusterState, MarginPoint, MemberState } from './model.ts'
 import { lostSurveyIn, surveyedMembers } from './survey.ts'
 import { counted, moment } from './times.ts'

@@ -1,5 +1,5 @@
-import { argvText } from '../../dsl/text/argv-text.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent, EventData, Output } from '../record/event.ts'
 import { counted, lasted } from './times.ts'
 import { outcomeLabel } from './words.ts'

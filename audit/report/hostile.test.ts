@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import * as markdown from 'prettier/plugins/markdown'
 import { reportBuilder } from './build.ts'
-import { hostileRun, hostileTexts, mark } from './hostile.ts'
+import { hostileRun, hostileTexts, mark } from '../../test/support/samples/hostile-record.ts'
 import { htmlReport } from './html.ts'
 import { jsonReport } from './json.ts'
 import { markdownReport } from './markdown.ts'

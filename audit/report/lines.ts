@@ -1,5 +1,5 @@
-import { argvText } from '../../dsl/text/argv-text.ts'
-import { isJsonMap, type Json } from '../../dsl/text/json.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
+import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { Call, MemberState } from './model.ts'
 
 /** Parts of a report as a line of text, for every format. */

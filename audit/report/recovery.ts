@@ -1,6 +1,6 @@
 import type { Availability, RequestStats } from '../../dsl/inventory/availability.ts'
 import { type Recovery, type RecoverySource, takesWrites } from '../../dsl/inventory/recovery.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { momentOf } from './attempts.ts'
 import {

@@ -12,7 +12,7 @@ import {
   tellEvidence,
   storyOf,
   type Story,
-} from './sample.ts'
+} from '../../test/support/samples/record.ts'
 
 function reportOn(events: readonly AuditEvent[], limits = everything): Report {
   const builder = reportBuilder(limits)

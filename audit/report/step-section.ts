@@ -1,5 +1,5 @@
 import type { Json } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import type { Output } from '../record/event.ts'
 import {
   aside,

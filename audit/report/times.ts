@@ -1,4 +1,4 @@
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 
 /** Formats times, durations and numbers for reports. All times are UTC. */
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeRun, listRuns, type RunSummary } from '../../client/run.ts'
 import { fits } from '../../dsl/inventory/select-clusters.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
 import type { Follower } from './follow.ts'
 import type { GatewayParts } from './gateway-parts.ts'

@@ -7,7 +7,7 @@ import { accountsThatDecide } from './mentions.ts'
 import { updateQuestions } from './questions.ts'
 import type { Message } from '../message/message.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /**
  * Shows runs in threads. One message shows the status of a run and is edited as the run proceeds. New messages are

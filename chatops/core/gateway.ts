@@ -6,8 +6,8 @@ import type { Gateway, GatewayOptions, GatewayParts } from './gateway-parts.ts'
 import { handleEvent } from './handle-event.ts'
 import { Messenger } from './messenger.ts'
 import { type ChatEvent, type PlatformHandlers } from './platform.ts'
-import { checkForm } from './start-run.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { checkForm } from './draft.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /**
  * Serves a chat platform until the signal aborts. It first handles the events that an earlier process stored and did

@@ -1,5 +1,5 @@
 import { Rejected, Unreachable } from '../../client/errors.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { accountOf, type Caller, refuse, reply } from './caller.ts'
 import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
@@ -8,7 +8,7 @@ import { giveHint, guess } from './hint.ts'
 import { help, runbooks, runs, show, status } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, textOf } from './platform.ts'
-import { answerDraft, findDraft, findDraftInRoom, givesUp, requestRun, submitForm } from './start-run.ts'
+import { answerDraft, findDraft, findDraftInRoom, givesUp, requestRun, submitForm } from './draft.ts'
 
 /**
  * Handles an event. Handling the same event again after a crash has no second effect. Errors are answered in the room.

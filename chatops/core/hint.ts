@@ -1,4 +1,4 @@
-import { didYouMean } from '../../dsl/text/near.ts'
+import { didYouMean } from '../../dsl/util/near.ts'
 import { isAnswerWord, parse, usages } from '../message/grammar.ts'
 import { text } from '../message/message.ts'
 import { type Caller, reply } from './caller.ts'

@@ -1,5 +1,5 @@
 import type { InputSpec, Program } from '../../dsl/program/program.ts'
-import { own } from '../../dsl/text/json.ts'
+import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
 import { type Line, linesOf, type Message, text, title } from '../message/message.ts'
 import type { Field } from './platform.ts'

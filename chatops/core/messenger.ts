@@ -1,4 +1,4 @@
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import type { Message } from '../message/message.ts'
 import type { Metrics } from './metrics.ts'
 import { moreUrgent, Pacer, type Ticket, type Urgency } from './pacer.ts'

@@ -10,7 +10,7 @@ import type { Gateway } from './gateway-parts.ts'
 import { isAskedIn } from './questions.ts'
 import { plainMessage, text } from '../message/message.ts'
 import { planMessage } from '../message/plan-message.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /** Plans a request and shows the plan. A plan that can be run is offered with yes and no. */
 export async function offerPlan(

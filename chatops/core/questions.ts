@@ -6,7 +6,7 @@ import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
 import { accountsThatDecide } from './mentions.ts'
 import { plainMessage } from '../message/message.ts'
 import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { answeredMessage, askedLines, questionMessage, questionTitle } from '../message/question-message.ts'
 
 /** Shows the question that a run asks now, and closes its earlier questions. */

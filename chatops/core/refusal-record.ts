@@ -1,5 +1,5 @@
 import { findRun } from '../../client/run.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import type { RefusedInChat } from '../../workflows/contract/notices.ts'
 import { parse } from '../message/grammar.ts'
 import type { Gateway } from './gateway-parts.ts'

@@ -1,4 +1,4 @@
-import { errorCodeOf } from '../../dsl/text/text.ts'
+import { errorCodeOf } from '../../dsl/util/text.ts'
 import { Misconfigured } from './platform.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>

@@ -1,8 +1,8 @@
 import type { z } from 'zod'
 import { Misconfigured, Unavailable } from '../core/platform.ts'
 import type { MatrixSettings } from './settings.ts'
-import { recordOf } from '../../dsl/text/json.ts'
-import { errorCodeOf, messageOf } from '../../dsl/text/text.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
 /** The server, and the token of the bot's account there. */
 export type Login = Pick<MatrixSettings, 'server' | 'token'>

@@ -6,7 +6,7 @@ import type { MatrixEvent } from './events.ts'
 import { type Context, createContext, heardDirectly, heardIn } from './hear.ts'
 import { unlessRefused } from './http.ts'
 import { whyForeign } from './trust.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import type { MatrixSettings } from './settings.ts'
 
 export interface ListenOptions {

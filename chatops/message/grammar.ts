@@ -1,6 +1,6 @@
 import { decisionNames, type DecisionName } from '../../dsl/policy/decision-names.ts'
-import { didYouMean, listed } from '../../dsl/text/near.ts'
-import { shortened } from '../../dsl/text/text.ts'
+import { didYouMean, listed } from '../../dsl/util/near.ts'
+import { shortened } from '../../dsl/util/text.ts'
 
 /** A command, the same on every platform. */
 export type Command =

@@ -1,5 +1,5 @@
 import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedStep } from '../../workflows/contract/plan.ts'
 import { type Choice, item, type Line, linesOf, type Message, text, title } from './message.ts'
 import { withCluster } from './run-message.ts'

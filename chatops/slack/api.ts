@@ -1,7 +1,7 @@
 import { webApi } from '@slack/bolt'
 import { Misconfigured, Unavailable } from '../core/platform.ts'
 import { type Log, quietLogger, withoutTokens } from './log.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /**
  * Sends a request to Slack's Web API. Throws `Unavailable` when a retry may help, and `Misconfigured` when it cannot.

@@ -1,5 +1,5 @@
 import type { types } from '@slack/bolt'
-import { shortened } from '../../dsl/text/text.ts'
+import { shortened } from '../../dsl/util/text.ts'
 import {
   type Choice,
   cutLines,

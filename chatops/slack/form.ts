@@ -1,6 +1,6 @@
 import type { types } from '@slack/bolt'
 import { z } from 'zod'
-import { shortened } from '../../dsl/text/text.ts'
+import { shortened } from '../../dsl/util/text.ts'
 import {
   type ChatPlace,
   type Field,

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { HTTPReceiver, type Receiver } from '@slack/bolt'
-import { errorCodeOf } from '../../dsl/text/text.ts'
+import { errorCodeOf } from '../../dsl/util/text.ts'
 import { Misconfigured } from '../core/platform.ts'
 import { type Log, quietLogger } from './log.ts'
 import type { HttpWay } from './settings.ts'

@@ -1,5 +1,5 @@
 import { LogLevel, type webApi } from '@slack/bolt'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /** Writes a line for the administrator of the bot. */
 export type Log = (line: string) => void

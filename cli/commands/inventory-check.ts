@@ -18,11 +18,11 @@ something differs, 2 that the file is invalid.`,
     const { loadInventory } = await import('../../worker/inventory.ts')
     const inventory = await loadInventory(file)
     const clusters = chosen(inventory, positionals[0])
-    const { createEnvironment } = await import('../../activities/action/environment.ts')
-    const { checkInventory } = await import('../../activities/inventory/check.ts')
-    const { describeRoutes, routesOf } = await import('../../activities/inventory/routes.ts')
-    const { unrecorded } = await import('../../activities/action/record.ts')
-    const { leaving } = await import('../../activities/redact/leaving.ts')
+    const { createEnvironment } = await import('../../activities/engine/action/environment.ts')
+    const { checkInventory } = await import('../../activities/etcd/check/check.ts')
+    const { describeRoutes, routesOf } = await import('../../activities/etcd/check/routes.ts')
+    const { unrecorded } = await import('../../activities/engine/action/record.ts')
+    const { leaving } = await import('../../activities/common/redact/leaving.ts')
     const actionEnvironment = createEnvironment({
       loadInventory: () => Promise.resolve(inventory),
       record: unrecorded,

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
-import type { OpenDiscovery } from '../../activities/discover/discover.ts'
+import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/connect.ts'
 import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
-import { mapValues } from '../../dsl/text/json.ts'
+import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import type { FoundCertificate } from '../files/copied-certificate.ts'
@@ -42,8 +42,8 @@ everything else that the inventory has. Without a terminal it writes only with -
       flags.text('inventory') ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
     )
     const { presentInventory } = await import('../files/discovered-inventory.ts')
-    const { discover } = await import('../../activities/discover/discover.ts')
-    const { withoutSecrets } = await import('../../activities/redact/leaving.ts')
+    const { discover } = await import('../../activities/etcd/discover/discover.ts')
+    const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
     const { ensureKnownHosts } = await import('../files/known-hosts-file.ts')
     const { sshGiven } = await import('../files/ssh-given.ts')
     const present = await presentInventory(file)

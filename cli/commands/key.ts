@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path'
-import { argvText } from '../../dsl/text/argv-text.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { personOf } from '../../dsl/policy/person.ts'
 import type { Command } from '../command.ts'
 import { signerName, whoAsks } from '../connection.ts'

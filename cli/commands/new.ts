@@ -3,7 +3,7 @@ import { join, relative, resolve } from 'node:path'
 import { type Command, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import type { z } from 'zod'
-import { listed } from '../../dsl/text/near.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { newAction, newActionRunbook, newActionTest } from '../files/new-action.ts'
 import { newRunbook, newTest } from '../files/new-runbook.ts'
 

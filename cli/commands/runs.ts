@@ -1,4 +1,4 @@
-import { elapsed, momentText } from '../../dsl/text/duration.ts'
+import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import type { Command } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'

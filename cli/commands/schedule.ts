@@ -1,4 +1,4 @@
-import { momentText } from '../../dsl/text/duration.ts'
+import { momentText } from '../../dsl/util/duration.ts'
 import type { ScheduleTimes, ScheduleView } from '../../client/schedule.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { whoAsks, withConnection } from '../connection.ts'

@@ -13,7 +13,8 @@ const schemas: Readonly<Record<string, SchemaOf>> = {
     const programs = found.flatMap(({ compiled }) => (compiled.ok ? [compiled.value] : []))
     return runbookJsonSchema(catalogue, programs)
   },
-  test: async (catalogue) => (await import('../../rehearsal/test-json-schema.ts')).testJsonSchema(catalogue),
+  test: async (catalogue) =>
+    (await import('../../runbook-tests/test-json-schema.ts')).testJsonSchema(catalogue),
   action: async () => (await import('../../dsl/pages/json-schema.ts')).actionJsonSchema(),
   kind: async () => (await import('../../dsl/pages/json-schema.ts')).kindJsonSchema(),
   inventory: async () => (await import('../../dsl/pages/json-schema.ts')).inventoryJsonSchema(),

@@ -1,6 +1,6 @@
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { plainLine, styled } from '../view/terminal.ts'
-import type { TestResult } from '../../rehearsal/run-tests.ts'
+import type { TestResult } from '../../runbook-tests/run-tests.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { filesCompiler } from '../files/runbook-files.ts'
@@ -48,7 +48,7 @@ const passed = ({ misses }: Tested): boolean => misses.length === 0
 
 async function runTests({ file, loaded }: LoadedTests, only: string | undefined): Promise<readonly Tested[]> {
   if ('problems' in loaded) return []
-  const { runTest } = await import('../../rehearsal/run-tests.ts')
+  const { runTest } = await import('../../runbook-tests/run-tests.ts')
   const { catalogue } = await import('../../activities/catalogue.ts')
   const { tests, program } = loaded
   const results: Tested[] = []

@@ -1,7 +1,7 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DowntimeFigures } from '../../lab/downtime.ts'
 import type { Verification, WriterFigures } from '../../lab/writer.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { phaseWords } from '../../client/phase-words.ts'
 import { styled } from '../view/terminal.ts'
 import { allEqual, type ClusterState, hashText } from './cluster-state.ts'

@@ -1,7 +1,7 @@
 import type { KnownNames } from '../../dsl/program/input-names.ts'
 import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import { nearest } from '../../dsl/text/near.ts'
+import { nearest } from '../../dsl/util/near.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'

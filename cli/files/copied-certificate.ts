@@ -1,8 +1,8 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
-import type { CertificateOnHost } from '../../activities/discover/client-certificate.ts'
-import type { OpenDiscovery } from '../../activities/discover/discover.ts'
+import type { CertificateOnHost } from '../../activities/etcd/discover/client-certificate.ts'
+import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 
 /** A client certificate on a host, and the files beside the inventory that get its copy. */
 export interface FoundCertificate extends CertificateOnHost {

@@ -4,7 +4,7 @@ import { readYaml } from '../../dsl/yaml/read-yaml.ts'
 import { ownActionSchema } from '../../dsl/compile/own-action.ts'
 import { ownKindSchema } from '../../dsl/compile/own-kind.ts'
 import { runbookSchema } from '../../dsl/compile/runbook-schema.ts'
-import { testFileSchema } from '../../rehearsal/test-schema.ts'
+import { testFileSchema } from '../../runbook-tests/test-schema.ts'
 import { testFile } from './test-files.ts'
 
 export type FileKind = 'runbook' | 'test' | 'action' | 'kind' | 'inventory' | 'policy'

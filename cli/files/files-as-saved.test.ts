@@ -7,8 +7,8 @@ import { readOwnAction } from '../../dsl/compile/own-action.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
-import { compile } from '../../dsl/pages/sample-runbook.ts'
-import { readTests } from '../../rehearsal/read-tests.ts'
+import { compile } from '../../test/support/samples/runbook.ts'
+import { readTests } from '../../runbook-tests/read-tests.ts'
 import { quorate } from '../../test/support/command.ts'
 
 /** The files that people write, each with something that every change below has an effect on. */

@@ -1,8 +1,8 @@
 import { homedir } from 'node:os'
 import { dirname, relative, resolve } from 'node:path'
-import type { GivenSsh } from '../../activities/discover/ssh-target.ts'
+import type { GivenSsh } from '../../activities/etcd/discover/ssh-target.ts'
 import { absolutePath } from '../../dsl/inventory/inventory-file.ts'
-import { isJsonMap, type Json, type Values } from '../../dsl/text/json.ts'
+import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 import type { Flags } from '../command.ts'
 
 /** The SSH settings for new hosts: those of the command line, else those that the inventory has for all hosts. */

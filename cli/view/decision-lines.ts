@@ -1,4 +1,4 @@
-import { afterColon } from '../../dsl/text/text.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 import type { RunEvidence } from '../../workflows/contract/run-api.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
 import { hanging, plainLine, styled } from './terminal.ts'

@@ -19,7 +19,7 @@ import { fittedStyled, styled, type Terminal } from './terminal.ts'
 import { promptLines } from './view-prompt.ts'
 import { waitingLines } from './view-waiting.ts'
 import { renderView } from './view.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /** The effects of the keys. */
 export interface Controls {

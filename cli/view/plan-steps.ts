@@ -1,6 +1,6 @@
-import { argvText } from '../../dsl/text/argv-text.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { groupKinds } from '../../dsl/program/shown-steps.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedChange, PlannedStep } from '../../workflows/contract/plan.ts'
 import { indentOf, type StepColumns, type StepRow, stepRow } from './step-row.ts'
 import { hanging, styled } from './terminal.ts'

@@ -1,6 +1,6 @@
 import { valueText } from '../../dsl/program/value-text.ts'
 import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { planStepLines } from './plan-steps.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { openScreen } from './screen.ts'
 import { table } from './table.ts'
 import { fitted, fittedStyled, plainLine, styled, wrapped } from './terminal.ts'

@@ -1,5 +1,5 @@
-import type { Discovery } from '../../activities/discover/discovery.ts'
-import { argvText } from '../../dsl/text/argv-text.ts'
+import type { Discovery } from '../../activities/etcd/discover/discovery.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
 import { roomIn, table } from './table.ts'
 import { hanging, plainLine, styled, type Terminal } from './terminal.ts'

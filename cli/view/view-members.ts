@@ -1,6 +1,6 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { availabilityLines } from '../../dsl/inventory/availability.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { type MemberStatus, standingInOneLine, standingText } from '../../dsl/inventory/member-status.ts'
 import { fitted, hanging, plainLine, type Style, styled } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'

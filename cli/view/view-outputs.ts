@@ -1,5 +1,5 @@
-import { bytesText } from '../../dsl/text/duration.ts'
-import { isRecord } from '../../dsl/text/json.ts'
+import { bytesText } from '../../dsl/util/duration.ts'
+import { isRecord } from '../../dsl/util/json.ts'
 import { table } from './table.ts'
 import { hanging, plainLine } from './terminal.ts'
 

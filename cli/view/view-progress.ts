@@ -1,5 +1,5 @@
 import type { ActionProgress } from '../../client/run.ts'
-import { bytesText, elapsed } from '../../dsl/text/duration.ts'
+import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { fitted, plainLine, styled } from './terminal.ts'
 
 /** Returns the progress of an action for the line of its step. If the total is known, `progressBar` shows it too. */

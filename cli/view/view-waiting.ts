@@ -1,6 +1,6 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
-import { afterColon } from '../../dsl/text/text.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 import type { Approval, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { plainMarkdown } from './plain-markdown.ts'
 import { shortId } from './short-id.ts'

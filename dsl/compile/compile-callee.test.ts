@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { RunbookText } from './compiler.ts'
 import type { CallStep, Program, Step } from '../program/program.ts'
-import { compile, compileValid } from '../pages/sample-runbook.ts'
+import { compile, compileValid } from '../../test/support/samples/runbook.ts'
 
 /** Stops a service on a host and returns what it knows about it. */
 const stopper = `runbook: 1

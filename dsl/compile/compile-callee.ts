@@ -8,7 +8,7 @@ import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { withOutputs, type StepBody, type StepContext } from './step-site.ts'
 import { dyn, typeText, type Type } from '../expression/types.ts'
-import { own } from '../text/json.ts'
+import { own } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
 /** Compiles a `call` step. The steps of the called runbook become part of the program. */

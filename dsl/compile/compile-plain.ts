@@ -6,7 +6,7 @@ import { complain, rootNames, type TypeScope } from './compiler.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { StepBody, StepContext } from './step-site.ts'
 import { dyn, sameType, typeText, type Type } from '../expression/types.ts'
-import { own } from '../text/json.ts'
+import { own } from '../util/json.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the steps that need neither an action nor a person: `assert`, `forEach`, `steps` and `set`. */

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { compileRunbook } from './compile.ts'
 import { printProblems } from '../yaml/print.ts'
-import { sampleCatalogue } from '../pages/sample-catalogue.ts'
-import { compile, runbook } from '../pages/sample-runbook.ts'
+import { sampleCatalogue } from '../../test/support/samples/catalogue.ts'
+import { compile, runbook } from '../../test/support/samples/runbook.ts'
 
 /** The problems that the compiler reports, and their positions. */
 

@@ -1,6 +1,6 @@
 import { compileSource } from './compile-expression.ts'
 import { complain, type ScopeContext } from './compiler.ts'
-import type { Json } from '../text/json.ts'
+import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
 import { splitTemplate, type TemplatePart } from '../expression/template-text.ts'

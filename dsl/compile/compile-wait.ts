@@ -1,6 +1,6 @@
 import { compileTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
-import { durationHint, durationText, parseDuration } from '../text/duration.ts'
+import { durationHint, durationText, parseDuration } from '../util/duration.ts'
 import type { Template } from '../program/program.ts'
 import type { StepBody, StepContext } from './step-site.ts'
 import { typeText } from '../expression/types.ts'

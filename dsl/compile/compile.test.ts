@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
 import { runbookName } from './compile.ts'
 import type { Step } from '../program/program.ts'
-import { compile, compileValid, runbook } from '../pages/sample-runbook.ts'
+import { compile, compileValid, runbook } from '../../test/support/samples/runbook.ts'
 
 /** The contents of compiled programs. */
 

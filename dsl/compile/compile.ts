@@ -1,6 +1,6 @@
 import type { Catalogue } from '../program/action-spec.ts'
 import { compileParts, quorumIn, type RunbookParts } from './compile-parts.ts'
-import { cached } from '../text/cached.ts'
+import { cached } from '../util/cached.ts'
 import {
   complain,
   compilerFor,
@@ -13,7 +13,7 @@ import {
   type RunbookText,
   type Shared,
 } from './compiler.ts'
-import { suggest } from '../text/near.ts'
+import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import type { Program, Step } from '../program/program.ts'
 import { readYaml } from '../yaml/read-yaml.ts'

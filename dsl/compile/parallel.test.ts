@@ -3,7 +3,7 @@ import type { RunbookText } from './compiler.ts'
 import { diagramOf } from '../pages/page-diagram.ts'
 import type { Problem } from '../yaml/problem.ts'
 import type { Program } from '../program/program.ts'
-import { compile, compileValid } from '../pages/sample-runbook.ts'
+import { compile, compileValid } from '../../test/support/samples/runbook.ts'
 
 /** Parallel steps: what the compiler accepts, and the problems that it reports. */
 

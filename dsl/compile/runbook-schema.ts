@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { durationRule, parseDuration } from '../text/duration.ts'
+import { durationRule, parseDuration } from '../util/duration.ts'
 import { oneOrMoreRoles } from '../policy/policy.ts'
 import { inputTypes } from '../program/program.ts'
 

@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { checkShape, parseValidKeys } from '../yaml/check-shape.ts'
 import { complain, type Compiler } from './compiler.ts'
-import { listed, nearest } from '../text/near.ts'
+import { listed, nearest } from '../util/near.ts'
 import { stepKinds, stepSchemas, type StepKind, type StepSource } from './runbook-schema.ts'
 import { entryOf, type MapNode, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 

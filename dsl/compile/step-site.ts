@@ -1,6 +1,6 @@
 import { compileTemplate } from './compile-template.ts'
 import { complain, type BlockContext, type TypeScope, type ScopeContext } from './compiler.ts'
-import { parseDuration } from '../text/duration.ts'
+import { parseDuration } from '../util/duration.ts'
 import type { Step, Template } from '../program/program.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import type { Type } from '../expression/types.ts'

@@ -1,8 +1,8 @@
 import { Environment, type ASTNode, type EnvironmentOptions, type ParseResult } from '@marcbachmann/cel-js'
 import { everyNode, loopDepth } from './cel-tree.ts'
 import { makeStrict } from './cel-strict.ts'
-import { bytesText, durationText } from '../text/duration.ts'
-import { messageOf } from '../text/text.ts'
+import { bytesText, durationText } from '../util/duration.ts'
+import { messageOf } from '../util/text.ts'
 
 /** How many loops may be inside each other. Together with the limit on list lengths it bounds the evaluation time. */
 const maxLoops = 3

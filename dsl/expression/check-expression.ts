@@ -2,9 +2,9 @@ import { ParseError, TypeError as CelTypeError, type ASTNode } from '@marcbachma
 import { everyNode, readsOf } from './cel-tree.ts'
 import { readableNames, typeNamed, type TypedEnvironment } from './cel-types.ts'
 import { functionNames, NotAllowed, parseCel, writtenName } from './cel.ts'
-import { own } from '../text/json.ts'
-import { didYouMean, suggest } from '../text/near.ts'
-import { uncapitalized } from '../text/text.ts'
+import { own } from '../util/json.ts'
+import { didYouMean, suggest } from '../util/near.ts'
+import { uncapitalized } from '../util/text.ts'
 import type { ProblemDetails, Range } from '../yaml/source.ts'
 import { doublePaths, dyn, type Type } from './types.ts'
 

@@ -3,7 +3,7 @@ import { fc } from '../../test/support/properties.ts'
 import { checkExpression, checkRead } from './check-expression.ts'
 import { typedEnvironment } from './cel-types.ts'
 import { evaluate, ExpressionError, holds, narrow, render, type Scope } from './expression.ts'
-import type { Json } from '../text/json.ts'
+import type { Json } from '../util/json.ts'
 import type { Expression } from '../program/program.ts'
 import { dyn, objectType, text, type Type } from './types.ts'
 

@@ -2,9 +2,9 @@ import type { ParseResult } from '@marcbachmann/cel-js'
 import { loopDepth, readsOf } from './cel-tree.ts'
 import { budgetFor, childTree, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
-import { isRecord, mapValues, own, type Json } from '../text/json.ts'
+import { isRecord, mapValues, own, type Json } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
-import { uncapitalized } from '../text/text.ts'
+import { uncapitalized } from '../util/text.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
 export type Scope = Readonly<Record<string, Json>>

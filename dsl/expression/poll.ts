@@ -1,8 +1,8 @@
-import { elapsed } from '../text/duration.ts'
+import { elapsed } from '../util/duration.ts'
 import { ExpressionError, holds } from './expression.ts'
-import { isRecord, type Json } from '../text/json.ts'
+import { isRecord, type Json } from '../util/json.ts'
 import type { Expression } from '../program/program.ts'
-import { shortened } from '../text/text.ts'
+import { shortened } from '../util/text.ts'
 
 /** The condition of a gate and its timing. */
 export interface PollCondition {

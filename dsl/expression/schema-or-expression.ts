@@ -1,5 +1,5 @@
 import type { JsonSchema } from '../program/action-spec.ts'
-import { mapValues, recordOf } from '../text/json.ts'
+import { mapValues, recordOf } from '../util/json.ts'
 
 const expression = { type: 'string', pattern: '\\$\\{\\{' }
 

@@ -1,5 +1,5 @@
 import type { JsonSchema } from '../program/action-spec.ts'
-import { isJsonList, mapValues, own, recordOf, resolveReference, type Json } from '../text/json.ts'
+import { isJsonList, mapValues, own, recordOf, resolveReference, type Json } from '../util/json.ts'
 import type { InputSpec } from '../program/program.ts'
 
 /** The type of a value in an expression. `dyn` allows any value. */

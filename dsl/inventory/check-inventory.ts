@@ -5,11 +5,11 @@ import {
   isAddressOrNetwork,
   isLoopback,
   normalAddress,
-} from '../text/address.ts'
-import { durationHint, parseDuration } from '../text/duration.ts'
+} from '../util/address.ts'
+import { durationHint, parseDuration } from '../util/duration.ts'
 import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './etcd-layout.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
-import { listed, suggest } from '../text/near.ts'
+import { listed, suggest } from '../util/near.ts'
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type ProblemDetails, type Source } from '../yaml/source.ts'
 import { entryOf, nodeAt, type Path, type YamlNode } from '../yaml/yaml-node.ts'

@@ -1,4 +1,4 @@
-import { bareAddress } from '../text/address.ts'
+import { bareAddress } from '../util/address.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
 import type { EtcdConfig, EtcdLayout, Service } from './inventory.ts'
 

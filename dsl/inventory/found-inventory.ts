@@ -1,6 +1,6 @@
-import { isLoopback, normalAddress } from '../text/address.ts'
-import { canonicalText } from '../text/canonical.ts'
-import { isJsonList, isJsonMap, type Json, own, type Values } from '../text/json.ts'
+import { isLoopback, normalAddress } from '../util/address.ts'
+import { canonicalText } from '../util/canonical.ts'
+import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import { etcdLayout } from './etcd-layout.ts'
 import { type InventorySource, inventorySchema } from './inventory-schema.ts'
 

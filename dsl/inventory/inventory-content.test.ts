@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import type { Values } from '../text/json.ts'
+import type { Values } from '../util/json.ts'
 import { withContent } from './inventory-content.ts'
 
 const text = `inventory: 1 # the first

@@ -1,5 +1,5 @@
-import { canonicalText } from '../text/canonical.ts'
-import { isJsonMap, type Json, own, type Values } from '../text/json.ts'
+import { canonicalText } from '../util/canonical.ts'
+import { isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import { lineEnd, lineStart } from '../yaml/source.ts'
 import { blockYaml, flowYaml } from '../yaml/write-yaml.ts'
 import { entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'

@@ -1,4 +1,4 @@
-import { bareAddress, withoutBrackets } from '../text/address.ts'
+import { bareAddress, withoutBrackets } from '../util/address.ts'
 import { checkShape } from '../yaml/check-shape.ts'
 import { checkInventory } from './check-inventory.ts'
 import { etcdLayout, runsEtcd, workDirOf } from './etcd-layout.ts'
@@ -9,7 +9,7 @@ import {
   type InventorySource,
   type SshSource,
 } from './inventory-schema.ts'
-import { parseDuration } from '../text/duration.ts'
+import { parseDuration } from '../util/duration.ts'
 import {
   type AfterSteps,
   type BackupStore,
@@ -21,7 +21,7 @@ import {
   noAfterSteps,
   type SshSettings,
 } from './inventory.ts'
-import { mapValues } from '../text/json.ts'
+import { mapValues } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { sortProblems } from '../yaml/source.ts'

@@ -1,4 +1,4 @@
-import { bracketed } from '../text/address.ts'
+import { bracketed } from '../util/address.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 

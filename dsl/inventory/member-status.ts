@@ -1,5 +1,5 @@
-import { elapsed } from '../text/duration.ts'
-import { isRecord, recordOf } from '../text/json.ts'
+import { elapsed } from '../util/duration.ts'
+import { isRecord, recordOf } from '../util/json.ts'
 
 /** The state of a member, as a watch displays it. */
 export interface MemberStatus {

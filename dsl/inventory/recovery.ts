@@ -1,5 +1,5 @@
-import { elapsed } from '../text/duration.ts'
-import { recordOf } from '../text/json.ts'
+import { elapsed } from '../util/duration.ts'
+import { recordOf } from '../util/json.ts'
 
 /** The figures of a recovery, as the record shows them. Times are milliseconds since 1970 by the worker's clock. */
 export interface Recovery {

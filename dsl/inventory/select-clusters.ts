@@ -1,5 +1,5 @@
 import type { Cluster } from './inventory.ts'
-import { listed, suggest } from '../text/near.ts'
+import { listed, suggest } from '../util/near.ts'
 
 type Clusters = Readonly<Record<string, Pick<Cluster, 'labels'>>>
 

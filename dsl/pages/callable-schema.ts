@@ -1,6 +1,6 @@
 import type { JsonSchema } from '../program/action-spec.ts'
-import { amountText } from '../text/duration.ts'
-import { mapValues, type Json } from '../text/json.ts'
+import { amountText } from '../util/duration.ts'
+import { mapValues, type Json } from '../util/json.ts'
 import type { InputSpec, Program } from '../program/program.ts'
 import { valueOrExpression } from '../expression/schema-or-expression.ts'
 

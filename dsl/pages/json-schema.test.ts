@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { inventoryJsonSchema, policyJsonSchema, runbookJsonSchema } from './json-schema.ts'
 import { decisionNames } from '../policy/decision-names.ts'
-import { recordOf } from '../text/json.ts'
-import { sampleCatalogue } from './sample-catalogue.ts'
+import { recordOf } from '../util/json.ts'
+import { sampleCatalogue } from '../../test/support/samples/catalogue.ts'
 
 const schema = runbookJsonSchema(sampleCatalogue)
 const definitions = recordOf(schema['definitions'])

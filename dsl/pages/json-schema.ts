@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { ActionSpec, Catalogue, JsonSchema } from '../program/action-spec.ts'
 import { callableSchema } from './callable-schema.ts'
 import { inventorySchema } from '../inventory/inventory-schema.ts'
-import { mapValues, recordOf } from '../text/json.ts'
+import { mapValues, recordOf } from '../util/json.ts'
 import { policySchema } from '../policy/policy.ts'
 import type { Program } from '../program/program.ts'
 import {

@@ -1,4 +1,4 @@
-import { durationText } from '../text/duration.ts'
+import { durationText } from '../util/duration.ts'
 import { code, codeOf, expressionCode, proseOf, titleOf } from './page-text.ts'
 import type { Effect, Program, Step, Template } from '../program/program.ts'
 

@@ -1,5 +1,5 @@
 import { asText } from '../expression/expression.ts'
-import { mapValues, type Json } from '../text/json.ts'
+import { mapValues, type Json } from '../util/json.ts'
 import type { Expression, PinnedAction, Program, Step, Template } from '../program/program.ts'
 
 /** Formats parts of a runbook for its page. */

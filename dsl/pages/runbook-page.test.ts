@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { runbookPage, runbooksIndex } from './runbook-page.ts'
-import { compileValid } from './sample-runbook.ts'
+import { compileValid } from '../../test/support/samples/runbook.ts'
 
 const origin = {
   madeBy: '`npm run docs`',

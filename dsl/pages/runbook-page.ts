@@ -1,4 +1,4 @@
-import { amountText } from '../text/duration.ts'
+import { amountText } from '../util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
 import { cell, code, codeOf, proseOf, titleOf } from './page-text.ts'

@@ -1,4 +1,4 @@
-import { listed } from '../text/near.ts'
+import { listed } from '../util/near.ts'
 import type { ChatAbility } from './chat-grant.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'

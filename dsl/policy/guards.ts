@@ -1,4 +1,4 @@
-import { own } from '../text/json.ts'
+import { own } from '../util/json.ts'
 
 /**
  * The guards that a worker checks before it changes a cluster, by the names that refusals show (docs/safety.md). The

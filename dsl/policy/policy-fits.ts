@@ -1,4 +1,4 @@
-import { listed } from '../text/near.ts'
+import { listed } from '../util/near.ts'
 import { isUnnamed, personOf } from './person.ts'
 import type { Policy } from './policy.ts'
 import { everyStep } from '../program/every-step.ts'

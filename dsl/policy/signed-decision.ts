@@ -1,6 +1,6 @@
-import { canonicalText } from '../text/canonical.ts'
+import { canonicalText } from '../util/canonical.ts'
 import type { DecisionName } from './decision-names.ts'
-import type { Json } from '../text/json.ts'
+import type { Json } from '../util/json.ts'
 
 /** The content of a signature. */
 export interface SignedDecision {

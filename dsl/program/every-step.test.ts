@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { compileValid, runbook } from '../pages/sample-runbook.ts'
+import { compileValid, runbook } from '../../test/support/samples/runbook.ts'
 import { everyStep } from './every-step.ts'
 
 test('steps are found inside every kind of step', () => {

@@ -1,5 +1,5 @@
-import type { Json } from '../text/json.ts'
-import { alternatives, listed } from '../text/near.ts'
+import type { Json } from '../util/json.ts'
+import { alternatives, listed } from '../util/near.ts'
 import type { InputSpec, InputType } from './program.ts'
 
 export type InputSpecs = Readonly<Record<string, InputSpec>>

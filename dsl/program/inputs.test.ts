@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
 import type { InputSpecs } from './input-names.ts'
 import { checkInputs, inputProblemsText } from './inputs.ts'
-import type { Json } from '../text/json.ts'
+import type { Json } from '../util/json.ts'
 import type { InputSpec } from './program.ts'
 
 const spec = (type: InputSpec['type'], more: Partial<InputSpec> = {}): InputSpec => ({

@@ -1,7 +1,7 @@
-import { amountText, parseBytes, parseDuration } from '../text/duration.ts'
+import { amountText, parseBytes, parseDuration } from '../util/duration.ts'
 import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } from './input-names.ts'
-import { isRecord, own, type Json } from '../text/json.ts'
-import { alternatives, listed } from '../text/near.ts'
+import { isRecord, own, type Json } from '../util/json.ts'
+import { alternatives, listed } from '../util/near.ts'
 import type { InputSpec } from './program.ts'
 
 export type CheckedInputs =

@@ -1,6 +1,6 @@
-import type { Json } from '../text/json.ts'
+import type { Json } from '../util/json.ts'
 
-export type { Json } from '../text/json.ts'
+export type { Json } from '../util/json.ts'
 
 /**
  * A program is a compiled runbook. It is plain JSON, so that it can be hashed, stored in a run's history, and

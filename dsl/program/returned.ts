@@ -1,5 +1,5 @@
 import type { JsonSchema } from './action-spec.ts'
-import { isJsonList, isJsonMap, mapValues, recordOf, type Json } from '../text/json.ts'
+import { isJsonList, isJsonMap, mapValues, recordOf, type Json } from '../util/json.ts'
 
 /**
  * The type of a result, as an author declares it in `returns`:

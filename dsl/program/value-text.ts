@@ -1,4 +1,4 @@
-import { amountText } from '../text/duration.ts'
+import { amountText } from '../util/duration.ts'
 import type { Json } from './program.ts'
 
 /** Returns the value of an input as people write it. `type` is the type of the input. */

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import type { Code } from './codes.ts'
-import { recordOf, resolveReference } from '../text/json.ts'
-import { didYouMean, listed } from '../text/near.ts'
+import { recordOf, resolveReference } from '../util/json.ts'
+import { didYouMean, listed } from '../util/near.ts'
 import type { Checked, Problem } from './problem.ts'
 import { problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
 import { entriesOf, entryOf, nodeAt, toJson, type Path, type YamlNode } from './yaml-node.ts'
 
-export { recordOf } from '../text/json.ts'
+export { recordOf } from '../util/json.ts'
 
 /** Checks a node against a zod schema. Each issue becomes a problem at its exact place. `subject`: "a runbook". */
 export function checkShape<Schema extends z.ZodType>(

@@ -1,5 +1,5 @@
 import type { Code } from './codes.ts'
-import { lookAlikeIn } from '../text/look-alike.ts'
+import { lookAlikeIn } from '../util/look-alike.ts'
 import type { Problem } from './problem.ts'
 import type { Place } from '../program/program.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import { parse } from 'yaml'
-import type { Values } from '../text/json.ts'
+import type { Values } from '../util/json.ts'
 import { blockYaml, flowYaml } from './write-yaml.ts'
 
 test('short maps and plain lists stand on one line', () => {

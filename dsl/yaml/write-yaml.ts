@@ -1,5 +1,5 @@
 import { Document } from 'yaml'
-import { isJsonList, isJsonMap, type Json, type Values } from '../text/json.ts'
+import { isJsonList, isJsonMap, type Json, type Values } from '../util/json.ts'
 
 /** The longest map that is written on one line. */
 const longestFlow = 100

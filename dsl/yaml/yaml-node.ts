@@ -1,5 +1,5 @@
-import { cached } from '../text/cached.ts'
-import type { Json } from '../text/json.ts'
+import { cached } from '../util/cached.ts'
+import type { Json } from '../util/json.ts'
 import type { Range, Source } from './source.ts'
 
 /** Parsed YAML as plain data. Every node knows its range in the text. */

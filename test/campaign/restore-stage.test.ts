@@ -1,7 +1,7 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { madeByFile } from '../../activities/host/look/made-by-run.ts'
+import { madeByFile } from '../../activities/host/inspect/made-by-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
 /** etcd.restore uses the result of etcd.restore.stage only if it is complete and was made from the same inputs. */

@@ -1,6 +1,6 @@
-import { createEnvironment, type Environment } from '../../activities/action/environment.ts'
+import { createEnvironment, type Environment } from '../../activities/engine/action/environment.ts'
 import { clusterNamed } from '../../activities/common/look-up.ts'
-import { unrecorded } from '../../activities/action/record.ts'
+import { unrecorded } from '../../activities/engine/action/record.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { loadInventory } from '../../worker/inventory.ts'

@@ -2,14 +2,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { catalogue } from '../../activities/catalogue.ts'
-import { createEnvironment, type Environment } from '../../activities/action/environment.ts'
-import { executeAction } from '../../activities/execute/execute.ts'
+import { createEnvironment, type Environment } from '../../activities/engine/action/environment.ts'
+import { executeAction } from '../../activities/engine/execute/execute.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { type Lab, startProcessLab } from '../../lab/process.ts'
-import { unrecorded } from '../../activities/action/record.ts'
+import { unrecorded } from '../../activities/engine/action/record.ts'
 
 /** A process lab and its actions, which run as in a worker, but without Temporal. */
 export interface LabActions {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { RecordPort } from '../../activities/action/record.ts'
+import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { EventName, NewEvent } from '../../audit/record/event.ts'
 
 /** A record in memory. A test can read it at any time and make it fail. */

@@ -1,5 +1,5 @@
 import { catalogue } from '../../activities/catalogue.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import { growingHistory } from './growing.ts'
 import { type Started, until } from './world.ts'
 

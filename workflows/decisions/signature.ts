@@ -2,12 +2,12 @@
 // history. A shared secret would be readable in every history, because the policy is part of it.
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { asciiToBytes } from '@noble/curves/utils.js'
-import { listed } from '../../dsl/text/near.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { isAmong } from '../../dsl/policy/person.ts'
 import type { Policy, Signer } from '../../dsl/policy/policy.ts'
 import { type SignedDecision, signedText } from '../../dsl/policy/signed-decision.ts'
 import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
-import { isoTime } from '../../dsl/text/text.ts'
+import { isoTime } from '../../dsl/util/text.ts'
 
 /** An update as it arrived, with the policy and the time to check it against. */
 export interface SentDecision extends Omit<SignedDecision, 'signer' | 'atMs' | 'argument'> {

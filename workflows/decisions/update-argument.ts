@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common'
-import { isRecord } from '../../dsl/text/json.ts'
-import { listed } from '../../dsl/text/near.ts'
+import { isRecord } from '../../dsl/util/json.ts'
+import { listed } from '../../dsl/util/near.ts'
 import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
 
 /** The failure of an update that is refused. People read the message. */

@@ -9,7 +9,7 @@ import { notOffered, type RunSituation } from './offers.ts'
 import type { Decision, DecisionKind, RunIdentity, UpdateName, Waiting } from '../contract/ports.ts'
 import { Sender } from './sender.ts'
 import { checkSignature } from './signature.ts'
-import { oneLine } from '../../dsl/text/text.ts'
+import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed } from './who-may.ts'
 

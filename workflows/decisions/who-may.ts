@@ -1,9 +1,9 @@
-import { listed } from '../../dsl/text/near.ts'
+import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
-import { isoTime } from '../../dsl/text/text.ts'
+import { isoTime } from '../../dsl/util/text.ts'
 
 /** A decision, and the facts that say whether its author may take it. */
 export interface DecisionRequest {

@@ -25,7 +25,7 @@ import { keepEvidence } from '../run/keep-evidence.ts'
 import type { ActionRequest, GateCall, RunPhase, RunView, StepStatus } from '../contract/ports.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { RunSession } from '../run/run-session.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import { openUpdates } from '../decisions/updates.ts'
 
 type FleetActivities = { readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded> }

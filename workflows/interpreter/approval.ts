@@ -1,11 +1,11 @@
-import { durationText } from '../../dsl/text/duration.ts'
+import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
 import type { ApproveStep, Expression, Json, ManualStep, Template } from '../../dsl/program/program.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'
-import { afterColon, shortened } from '../../dsl/text/text.ts'
-import { isJsonMap, type Values } from '../../dsl/text/json.ts'
+import { afterColon, shortened } from '../../dsl/util/text.ts'
+import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 /** The question of a step. Throws if a part of it cannot be evaluated, because people must know what they approve. */
 export function approvalOf(step: ApproveStep | ManualStep, values: Values, nowMs: number): Approval {

@@ -3,8 +3,8 @@ import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { CallStep, Json, Template } from '../../dsl/program/program.ts'
 import { StepFailure } from './failure.ts'
 import type { StepContext } from './step-context.ts'
-import { messageOf } from '../../dsl/text/text.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 /** The context for the steps of a called runbook before it starts, with the inputs that are known by then. */
 export function foreseenCallee(step: CallStep, context: StepContext): StepContext {

@@ -1,5 +1,5 @@
 import type { Json, Program, Step } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 
 /** True if a step may change something. */
 export const isEffect = (program: Program, step: Step): boolean =>

@@ -1,5 +1,5 @@
 import type { Failure, FailureKind } from '../contract/ports.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /** A step failed. Thrown by `Ports.call`, and by everything that evaluates a part of a step. */
 export class StepFailure extends Error {

@@ -11,9 +11,9 @@ import type { Run } from './run.ts'
 import { Ended, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
 import { summaryOf } from './summary.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import { Walker } from './walker.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 /**
  * Runs a program and returns how it ended. Steps with a result in `state` are not performed again, so a run can

@@ -2,8 +2,8 @@ import { asText, render } from '../../dsl/expression/expression.ts'
 import type { Json, NotifyStep } from '../../dsl/program/program.ts'
 import type { Notice, StepResult, NoticeResult } from '../contract/ports.ts'
 import { textOf } from './summary.ts'
-import { messageOf, shortened } from '../../dsl/text/text.ts'
-import { isJsonList, type Values } from '../../dsl/text/json.ts'
+import { messageOf, shortened } from '../../dsl/util/text.ts'
+import { isJsonList, type Values } from '../../dsl/util/json.ts'
 
 /**
  * The notice of a step. `…` stands for values that cannot be evaluated, so that people learn the rest. If the list of

@@ -5,7 +5,7 @@ import { StepFailure } from './failure.ts'
 import type { StepContext } from './step-context.ts'
 import type { ActionCall, Approval, Override, OverrideRequest, OverrideUsed } from '../contract/ports.ts'
 import type { Direction, Run } from './run.ts'
-import { afterColon } from '../../dsl/text/text.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 
 interface Call {
   readonly step: Step

@@ -22,7 +22,7 @@ import type { ActionCall, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
 import { textOf } from './summary.ts'
 import { waitMsOf } from './wait.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
 

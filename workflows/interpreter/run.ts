@@ -19,7 +19,7 @@ import type {
   StepResult,
   Waiting,
 } from '../contract/ports.ts'
-import { afterColon } from '../../dsl/text/text.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 
 /** The program, ports and state that all parts of the interpreter share during one run. */
 export interface Run {

@@ -1,5 +1,5 @@
 import type { Json } from '../../dsl/program/program.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 /** The values that are known before the first step. */
 export interface InitialValues {

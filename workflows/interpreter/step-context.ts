@@ -3,7 +3,7 @@ import type { ForEachStep, Json, OnFailure, Quorum, Step } from '../../dsl/progr
 import { StepFailure } from './failure.ts'
 import type { Failure } from '../contract/ports.ts'
 import type { Scope } from './scope.ts'
-import { isJsonList, type Values } from '../../dsl/text/json.ts'
+import { isJsonList, type Values } from '../../dsl/util/json.ts'
 
 /** The position of a step in this run, and what its expressions can read there. */
 export interface StepContext {

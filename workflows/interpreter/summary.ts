@@ -1,9 +1,9 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { titleOf } from '../../dsl/pages/page-text.ts'
 import type { Program, Step, Template } from '../../dsl/program/program.ts'
-import { oneLine } from '../../dsl/text/text.ts'
+import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 type Actions = Program['actions']
 

@@ -1,9 +1,9 @@
-import { durationText } from '../../dsl/text/duration.ts'
+import { durationText } from '../../dsl/util/duration.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import type { WaitStep } from '../../dsl/program/program.ts'
 import { longestWaitMs } from '../../dsl/compile/wait.ts'
 import { StepFailure } from './failure.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 /** The duration of a wait. Throws `StepFailure` if it is no duration, or longer than `longestWaitMs`. */
 export function waitMsOf({ waitMs }: WaitStep, values: Values): number {

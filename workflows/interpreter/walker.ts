@@ -20,7 +20,7 @@ import type { Failure, StepResult, StepView } from '../contract/ports.ts'
 import { type Direction, hasBody, type Run, type StepWithBody } from './run.ts'
 import { Ended } from './run-end.ts'
 import { summaryOf } from './summary.ts'
-import { isJsonMap } from '../../dsl/text/json.ts'
+import { isJsonMap } from '../../dsl/util/json.ts'
 
 /** Steps inside a step, with their context. A loop has a body for each iteration, `parallel` one for each branch. */
 interface Body {

@@ -1,5 +1,5 @@
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
-import { argvText } from '../../dsl/text/argv-text.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'

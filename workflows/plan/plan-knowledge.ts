@@ -2,8 +2,8 @@ import { readsBy, readsByTemplate, render } from '../../dsl/expression/expressio
 import type { Expression, Json, Template } from '../../dsl/program/program.ts'
 import type { Certainty, Condition } from '../contract/plan.ts'
 import type { Scope } from '../interpreter/scope.ts'
-import { messageOf } from '../../dsl/text/text.ts'
-import { isJsonMap, type Values } from '../../dsl/text/json.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 /** Why the value of a name may be different in the run. */
 export interface Doubt {

@@ -8,7 +8,7 @@ import type { ActionCall, FailureKind } from '../contract/ports.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import type { InitialValues } from '../interpreter/scope.ts'
 import { summaryOf, textOf } from '../interpreter/summary.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 export interface PlanStart {
   readonly program: Program

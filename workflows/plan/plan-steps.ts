@@ -1,4 +1,4 @@
-import { canonicalText } from '../../dsl/text/canonical.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
 import { asText, holds } from '../../dsl/expression/expression.ts'
 import type {
   ApproveStep,
@@ -27,7 +27,7 @@ import {
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
 import { textOf } from '../interpreter/summary.ts'
-import { recordOf, type Values } from '../../dsl/text/json.ts'
+import { recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
 

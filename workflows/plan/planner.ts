@@ -21,7 +21,7 @@ import { PlanSteps } from './plan-steps.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { hasBody } from '../interpreter/run.ts'
 import { Scope } from '../interpreter/scope.ts'
-import type { Values } from '../../dsl/text/json.ts'
+import type { Values } from '../../dsl/util/json.ts'
 
 type Planned = Pick<Plan, 'verdict' | 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership'>
 

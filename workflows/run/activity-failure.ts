@@ -1,5 +1,5 @@
 import { type ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
-import { recordOf } from '../../dsl/text/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import type { FailureKind } from '../contract/ports.ts'
 

@@ -1,6 +1,6 @@
 import { defineSignal, setHandler } from '@temporalio/workflow'
-import { recordOf } from '../../dsl/text/json.ts'
-import { shortened } from '../../dsl/text/text.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { shortened } from '../../dsl/util/text.ts'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import type { RunSession } from './run-session.ts'
 

@@ -1,6 +1,6 @@
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
-import { cached } from '../../dsl/text/cached.ts'
-import { elapsed } from '../../dsl/text/duration.ts'
+import { cached } from '../../dsl/util/cached.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
@@ -15,7 +15,7 @@ import type {
   StepView,
   Waiting,
 } from '../contract/ports.ts'
-import { isoTime } from '../../dsl/text/text.ts'
+import { isoTime } from '../../dsl/util/text.ts'
 
 export interface ChecklistInput {
   readonly title: string

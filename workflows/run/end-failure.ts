@@ -2,7 +2,7 @@ import { ActivityFailure, ApplicationFailure } from '@temporalio/common'
 import { ContinueAsNew, isCancellation } from '@temporalio/workflow'
 import type { EndType, FailureDetails } from '../contract/run-api.ts'
 import { withoutStack } from '../decisions/update-argument.ts'
-import { messageOf } from '../../dsl/text/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 
 /** The failure that a run ends with. Clients read its type, people its message. */
 export function failure(type: EndType, message: string, details: FailureDetails = {}): ApplicationFailure {

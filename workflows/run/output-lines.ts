@@ -1,7 +1,7 @@
 import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
-import { isJsonMap } from '../../dsl/text/json.ts'
+import { isJsonMap } from '../../dsl/util/json.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 
 type Outputs = Readonly<Record<string, Json>>

@@ -1,6 +1,6 @@
 import { workflowInfo } from '@temporalio/workflow'
 import { whyNotOverride } from '../../dsl/policy/guards.ts'
-import { isRecord } from '../../dsl/text/json.ts'
+import { isRecord } from '../../dsl/util/json.ts'
 import type { PlanPin, RunMemo } from '../contract/run-api.ts'
 import { failure } from './end-failure.ts'
 import type { OverrideRequest } from '../contract/ports.ts'

@@ -1,8 +1,8 @@
 import { upsertMemo, workflowInfo } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
-import { isJsonMap } from '../../dsl/text/json.ts'
-import { listed } from '../../dsl/text/near.ts'
+import { isJsonMap } from '../../dsl/util/json.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { failure } from './end-failure.ts'
 
 export interface SplitInput {

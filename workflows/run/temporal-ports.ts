@@ -28,7 +28,7 @@ import type {
   Waiting,
 } from '../contract/ports.ts'
 import type { RunSession } from './run-session.ts'
-import { shortened } from '../../dsl/text/text.ts'
+import { shortened } from '../../dsl/util/text.ts'
 
 export interface TemporalPortsOptions {
   readonly session: RunSession

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { comparable } from '../../../dsl/text/address.ts'
+import { comparable } from '../../../dsl/util/address.ts'
 
 /** Turns etcd's 64-bit IDs into the lower-case hex that etcd prints. A JavaScript number would lose bits. */
 const id = z.string().transform((decimal) => BigInt(decimal).toString(16))

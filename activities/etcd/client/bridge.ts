@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
-import { messageOf } from '../../../dsl/text/text.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 
 /** A Unix socket that leads to a stream. */

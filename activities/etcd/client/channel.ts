@@ -2,7 +2,7 @@ import { type ChannelCredentials, type Client, status } from '@grpc/grpc-js'
 import { type Bridge, bridgeTo } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
 import { answers, clientFor, trustFor, unary } from './grpc-call.ts'
-import type { Route } from './race.ts'
+import type { Route } from '../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
 import { createWay, type NoWay, partsOf, type Way } from './way.ts'
 

@@ -1,6 +1,6 @@
 import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, MemberStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
-import type { Route } from './race.ts'
+import type { Route } from '../../host/ssh/race.ts'
 
 /** The etcd client of one cluster. It has one endpoint for each host. */
 export interface EtcdCluster {

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'

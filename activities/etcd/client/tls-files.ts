@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import type { ClientTls } from '../../../dsl/inventory/inventory.ts'
 import { InputError } from '../../common/failure.ts'
-import { secrets } from '../../redact/secrets.ts'
+import { secrets } from '../../common/redact/secrets.ts'
 
 /** The trusted authorities and the client certificate of a connection, as PEM. */
 export interface TlsMaterial {

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
 import { type Channel, longestRepeatedMs, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
-import { secretValue } from '../../redact/secret-value.ts'
-import { secrets } from '../../redact/secrets.ts'
+import { secretValue } from '../../common/redact/secret-value.ts'
+import { secrets } from '../../common/redact/secrets.ts'
 
 /**
  * Holds the authentication tokens of a cluster's user. Each member gets its own, because the members of an inventory may

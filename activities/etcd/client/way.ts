@@ -1,8 +1,14 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { isLoopback, withoutBrackets } from '../../../dsl/text/address.ts'
-import { messageOf } from '../../../dsl/text/text.ts'
-import { type Contender, firstReached, type Reached, type Route, type Unreached } from './race.ts'
+import { isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+import {
+  type Contender,
+  firstReached,
+  type Reached,
+  type Route,
+  type Unreached,
+} from '../../host/ssh/race.ts'
 
 /** The host of a member, as a place from which to connect to it. */
 export interface OwnHost {

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto'
-import { namesOf } from '../../host/look/judge-certificate.ts'
+import { namesOf } from '../../host/inspect/judge-certificate.ts'
 
 /** What a cluster's kubeadm configuration says about certificates, as far as a certificate shows it. */
 interface CertificateProfile {

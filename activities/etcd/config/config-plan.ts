@@ -1,5 +1,5 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../action/action.ts'
-import { jobKey } from '../../action/job-key.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { makeCertificates, missingCertificates } from './pod-certificates.ts'
 import { type Place, restoreManifest, writeManifest } from './manifest-write.ts'

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { bracketed, comparable, isLoopback } from '../../../dsl/text/address.ts'
+import { bracketed, comparable, isLoopback } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { sideOf } from './member-urls.ts'
 

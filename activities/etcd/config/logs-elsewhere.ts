@@ -1,5 +1,5 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext, Precondition } from '../../action/action.ts'
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
-import { jobKey } from '../../action/job-key.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
 import { manifestFunctions } from './manifest-place.ts'
 
 /** A host, and how etcd runs there. */

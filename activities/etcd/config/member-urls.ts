@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/text/address.ts'
-import type { ActionContext } from '../../action/action.ts'
+import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
 import { layoutOn } from '../../common/look-up.ts'
 import { settingsAsWritten } from './settings-on-host.ts'
 

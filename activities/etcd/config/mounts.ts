@@ -1,7 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { containerMounts } from '../../host/look/container.ts'
+import { containerMounts } from '../host/container.ts'
 import { tlsPaths } from './model-settings.ts'
 
 /** The directories of a host that a container mounts: the path in the container by the path on the host. */

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { isLoopback } from '../../../dsl/text/address.ts'
+import { isLoopback } from '../../../dsl/util/address.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Resolves a name to addresses of the host itself: at most one for IPv4 and one for IPv6. */

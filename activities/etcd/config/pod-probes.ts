@@ -1,4 +1,4 @@
-import { isLoopback, withoutBrackets } from '../../../dsl/text/address.ts'
+import { isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
 import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { Found } from '../settings/settings-text.ts'

@@ -1,4 +1,4 @@
-import type { Precondition } from '../../action/action.ts'
+import type { Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'

@@ -1,5 +1,5 @@
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { findEtcd } from '../look/process-state.ts'
+import { findEtcd } from '../inspect/process-state.ts'
 import { flagOf, type Found } from '../settings/settings-text.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import { quorumOf, summaryOf } from '../look/assess.ts'
+import { quorumOf, summaryOf } from '../inspect/assess.ts'
 import { refusalsOfPause, refusalsOfRemoval, refusalsOfStop } from './guard.ts'
 import { quorumSeats, whyNotAdd, whyNotPromote } from './projected-quorum.ts'
-import type { Inspection, MemberView } from '../look/inspection.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
 
 const whyNotDisrupt = (...asked: Parameters<typeof refusalsOfStop>) => refusalsOfStop(...asked)[0]?.why
 const whyNotPause = (...asked: Parameters<typeof refusalsOfPause>) => refusalsOfPause(...asked)[0]?.why

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'

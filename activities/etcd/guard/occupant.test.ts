@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type Inventory, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { supposedInspection } from '../look/supposed-inspection.ts'
+import { supposedInspection } from '../inspect/supposed-inspection.ts'
 import {
   formerIdsOn,
   isLeftOut,

@@ -1,14 +1,14 @@
 import type { Cluster, EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
-import { dataDirectories } from '../../host/files/data-directories.ts'
-import type { Identity } from '../../host/files/wal-head.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { dataDirectories } from '../host/data-directories.ts'
+import type { Identity } from '../host/wal-head.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
 import { serviceState } from '../managers/manager.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
-import { isRejection } from '../look/serving.ts'
-import type { Inspection } from '../look/inspection.ts'
+import { isRejection } from '../inspect/serving.ts'
+import type { Inspection } from '../inspect/inspection.ts'
 
 /** The member that a host runs. */
 export interface Occupant {

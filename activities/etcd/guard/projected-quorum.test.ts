@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
-import { quorumOf } from '../look/assess.ts'
+import { quorumOf } from '../inspect/assess.ts'
 import { type Seat, standingOf, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
 
 /** `v` is a healthy voter, `d` a dead one (or one that never started), `l` a learner, `x` a dead learner. */

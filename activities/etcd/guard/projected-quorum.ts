@@ -1,5 +1,5 @@
-import { quorumOf } from '../look/assess.ts'
-import type { MemberView } from '../look/inspection.ts'
+import { quorumOf } from '../inspect/assess.ts'
+import type { MemberView } from '../inspect/inspection.ts'
 import { hasFix } from '../client/versions.ts'
 
 /** A member as the quorum counts it. */

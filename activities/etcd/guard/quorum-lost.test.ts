@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { MemberStatus } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { SeatFacts } from '../client/sweep.ts'
-import type { Finding } from '../look/silent-member.ts'
+import type { Finding } from '../inspect/silent-member.ts'
 import { judgeQuorum, mayHaveStaleLeader, whyQuorumLives, whyTurnedAway } from './quorum-lost.ts'
 
 const silent = (member: string): SeatFacts => ({

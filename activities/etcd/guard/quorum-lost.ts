@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
-import type { Refusal } from '../../action/kind.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import type { Refusal } from '../../engine/action/kind.ts'
 import type { Answer } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
-import { isMadeBy } from '../../host/look/made-by-run.ts'
+import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { type SeatFacts, sweep } from '../client/sweep.ts'
 import { peerMembership } from '../config/peer-membership.ts'
-import { isRejection, quorumOf } from '../look/serving.ts'
-import { examineSilent, type Finding } from '../look/silent-member.ts'
+import { isRejection, quorumOf } from '../inspect/serving.ts'
+import { examineSilent, type Finding } from '../inspect/silent-member.ts'
 
 /** Whether a cluster has lost its quorum. */
 export interface QuorumVerdict {

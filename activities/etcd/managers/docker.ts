@@ -1,5 +1,5 @@
 import type { DockerService } from '../../../dsl/inventory/inventory.ts'
-import { containerScript } from '../../host/look/container.ts'
+import { containerScript } from '../host/container.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**

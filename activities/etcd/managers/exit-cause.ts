@@ -1,4 +1,4 @@
-import { oneLine } from '../../../dsl/text/text.ts'
+import { oneLine } from '../../../dsl/util/text.ts'
 import { causeIn, type ExitCause, exitCauses, type Remedy } from './known-exits.ts'
 
 /** How the latest start of etcd on a host ended. */

@@ -1,6 +1,6 @@
 import type { Service } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
-import { containerScript } from '../../host/look/container.ts'
+import { containerScript } from '../host/container.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { judgeLog, type LastStart, unknownExit } from './exit-cause.ts'

@@ -1,7 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { type DataDirectories, dataDirectories } from '../../host/files/data-directories.ts'
-import { portsSeenFrom, type PortState } from '../../host/look/ports.ts'
+import { type DataDirectories, dataDirectories } from '../host/data-directories.ts'
+import { portsSeenFrom, type PortState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ServiceState, serviceState } from './manager.ts'
 

@@ -1,5 +1,5 @@
 import type { Service } from '../../../dsl/inventory/inventory.ts'
-import { oneLine } from '../../../dsl/text/text.ts'
+import { oneLine } from '../../../dsl/util/text.ts'
 import { etcdErrorCode, explainEtcd } from '../client/errors.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'

@@ -1,5 +1,5 @@
-import { noteStop } from '../../host/files/last-ran-here.ts'
-import { portState } from '../../host/look/ports.ts'
+import { noteStop } from '../host/last-ran-here.ts'
+import { portState } from '../../host/inspect/ports.ts'
 
 /**
  * Runs a stop command, waits until both ports are closed, and writes a note. Arguments: the three of `note_stop`, or ""

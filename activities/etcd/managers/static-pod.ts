@@ -1,5 +1,5 @@
 import type { EtcdLayout, StaticPodService } from '../../../dsl/inventory/inventory.ts'
-import { textOnHost } from '../../host/look/text-on-host.ts'
+import { textOnHost } from '../../host/inspect/text-on-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { isManifest, notWritten } from '../config/static-pod.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'

@@ -1,10 +1,10 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../action/action.ts'
-import { jobKey } from '../../action/job-key.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'
-import { whileListening } from '../../host/look/listener.ts'
-import { type Port, portsSeenFrom } from '../../host/look/ports.ts'
+import { whileListening } from '../../host/inspect/listener.ts'
+import { type Port, portsSeenFrom } from '../../host/inspect/ports.ts'
 import type { Destination } from './judge-destination.ts'
 
 /** Tries the peer ports of all other members from the new host, and its peer port from their hosts. */

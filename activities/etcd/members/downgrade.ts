@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
 import { settleMs } from '../guard/member-change.ts'
-import { inspectCluster } from '../look/inspect.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
 import { minorOf } from '../client/versions.ts'
 
 export const downgrade = defineAction({

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { HostFacts } from '../../host/look/facts.ts'
+import type { HostFacts } from '../host/facts.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
 
 const mib = 1024 * 1024

@@ -1,8 +1,8 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { Answer } from '../../common/answer.ts'
-import type { DataDirectory } from '../../host/files/data-directories.ts'
-import type { HostFacts } from '../../host/look/facts.ts'
-import type { PortState } from '../../host/look/ports.ts'
+import type { DataDirectory } from '../host/data-directories.ts'
+import type { HostFacts } from '../host/facts.ts'
+import type { PortState } from '../../host/inspect/ports.ts'
 
 /** The facts about a host that a member may move to. */
 export interface Destination {

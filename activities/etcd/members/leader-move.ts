@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { leaderMoved } from '../../../dsl/inventory/cluster-model.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { EtcdError } from '../client/errors.ts'
-import { inspectCluster } from '../look/inspect.ts'
-import type { Inspection, MemberView } from '../look/inspection.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 
 export const leaderMove = defineAction({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { memberAdded } from '../../../dsl/inventory/cluster-model.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../../common/look-up.ts'

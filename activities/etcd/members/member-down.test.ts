@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { sampleSurvey } from '../../maintenance/survey-sample.ts'
+import { sampleSurvey } from '../../../test/support/samples/survey.ts'
 import type { ServiceFacts } from '../managers/proof.ts'
 import { type DownFacts, judgeDown, whyOwnWrites } from './member-down.ts'
 

@@ -1,15 +1,15 @@
 import { z } from 'zod'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
-import { reachedBy, whyNoAnswer } from '../look/reached-by.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { reachedBy, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember, layoutOn } from '../../common/look-up.ts'
-import { dataDirectories } from '../../host/files/data-directories.ts'
+import { dataDirectories } from '../host/data-directories.ts'
 import { type ServiceFacts, serviceFacts, whyNotStopped } from '../managers/proof.ts'
 import { EtcdError } from '../client/errors.ts'
-import { inspectCluster } from '../look/inspect.ts'
-import { type Inspection, yesNoUnknown } from '../look/inspection.ts'
-import { isRejection } from '../look/serving.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import { type Inspection, yesNoUnknown } from '../inspect/inspection.ts'
+import { isRejection } from '../inspect/serving.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { defineAction } from '../../action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { inspectWithData } from '../look/as-it-is.ts'
-import { withData } from '../look/judge-data.ts'
+import { inspectWithData } from '../inspect/as-it-is.ts'
+import { withData } from '../inspect/judge-data.ts'
 import { logsElsewhere } from '../config/logs-elsewhere.ts'
 import { planMembers } from './plan-members.ts'
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { memberPromoted } from '../../../dsl/inventory/cluster-model.ts'
-import { defineAction } from '../../action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { memberGone } from '../../../dsl/inventory/cluster-model.ts'
-import { defineAction } from '../../action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'

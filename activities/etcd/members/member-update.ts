@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { hostOfMember, layoutOn } from '../../common/look-up.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { quorumOf } from '../look/assess.ts'
-import type { Inspection, MemberView } from '../look/inspection.ts'
+import { quorumOf } from '../inspect/assess.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { type Asked, planMembers } from './plan-members.ts'
 
 /** `v` a voter, `L` the leader, `d` a dead voter, `l` a learner; on hosts h1, h2, …; the spares are s1, s2, …. */

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { quorumOf } from '../look/assess.ts'
-import type { Inspection, MemberView } from '../look/inspection.ts'
+import { quorumOf } from '../inspect/assess.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import {
   quorumSeats,
   type Seat,

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { memberStarted, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
-import { type ActionContext, defineAction } from '../../action/action.ts'
-import { dataDirectories } from '../../host/files/data-directories.ts'
-import type { Identity } from '../../host/files/wal-head.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { dataDirectories } from '../host/data-directories.ts'
+import type { Identity } from '../host/wal-head.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
-import { jobKey } from '../../action/job-key.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { fencing } from '../managers/fence-note.ts'
@@ -22,7 +22,7 @@ import {
 } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
 import { placeOf, servingOn, stopCommand } from './stopping.ts'
-import { messageOf } from '../../../dsl/text/text.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster the etcd belongs to'),

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { DataDirectory } from '../../host/files/data-directories.ts'
+import type { DataDirectory } from '../host/data-directories.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { judgeJoin } from './join.ts'
 

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { bareAddress, isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { bareAddress, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { forming, same, shown } from '../config/as-run.ts'
 import { sideOf } from '../config/member-urls.ts'
 import { type Found, variableOf } from '../settings/settings-text.ts'

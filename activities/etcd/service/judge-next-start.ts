@@ -1,5 +1,5 @@
-import { certificatesIn } from '../../host/look/judge-certificate.ts'
-import { notMountedText } from '../../host/look/not-mounted.ts'
+import { certificatesIn } from '../../host/inspect/judge-certificate.ts'
+import { notMountedText } from '../../host/inspect/not-mounted.ts'
 import { minorOf } from '../client/versions.ts'
 import type { RefusedSetting } from '../config/refused-settings.ts'
 import { variableOf } from '../settings/settings-text.ts'

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { bracketed, isLoopback, normalAddress } from '../../../dsl/text/address.ts'
+import { bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { Listener, StartedEtcd } from './started-etcd.ts'
 

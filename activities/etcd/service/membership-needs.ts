@@ -1,4 +1,4 @@
-import type { Precondition } from '../../action/action.ts'
+import type { Precondition } from '../../engine/action/action.ts'
 
 /**
  * Marks a precondition that reads the membership. An earlier step on any host may change the members, or bring back the

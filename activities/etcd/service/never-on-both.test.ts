@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import type { DataDirectory, LogEnd } from '../../host/files/data-directories.ts'
+import type { DataDirectory, LogEnd } from '../host/data-directories.ts'
 import type { Membership } from '../client/answers.ts'
 import { type StartFacts, isOnlyInstance } from './never-on-both.ts'
 

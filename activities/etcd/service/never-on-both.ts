@@ -1,16 +1,16 @@
 import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { uncapitalized } from '../../../dsl/text/text.ts'
-import type { ActionContext } from '../../action/action.ts'
+import { uncapitalized } from '../../../dsl/util/text.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
 import {
   compareLogEnds,
   dataDirectories,
   type DataDirectories,
   type LogEnd,
   logEnd,
-} from '../../host/files/data-directories.ts'
-import { lastRanHere } from '../../host/files/last-ran-here.ts'
+} from '../host/data-directories.ts'
+import { lastRanHere } from '../host/last-ran-here.ts'
 import type { DataPlace } from '../../host/files/names.ts'
-import type { Identity } from '../../host/files/wal-head.ts'
+import type { Identity } from '../host/wal-head.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { Membership } from '../client/answers.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
@@ -19,9 +19,9 @@ import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { parseUrl } from '../config/member-urls.ts'
 import { isOwnAddress } from '../config/own-addresses.ts'
-import { whyNoAnswer } from '../look/reached-by.ts'
+import { whyNoAnswer } from '../inspect/reached-by.ts'
 import { clusterNamed, layoutOn } from '../../common/look-up.ts'
-import { isMadeBy } from '../../host/look/made-by-run.ts'
+import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 
 /**
  * Throws `RefusedError` if starting etcd on a host could create a second instance of a member or use stale data. Both

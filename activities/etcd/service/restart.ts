@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { defineAction } from '../../action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { inTurn } from '../managers/scripts.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'

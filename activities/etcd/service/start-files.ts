@@ -1,6 +1,6 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { notMountedFunction } from '../../host/look/not-mounted.ts'
+import { notMountedFunction } from '../../host/inspect/not-mounted.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 
 /** A certificate or key that a setting names, with its path on the host. */

@@ -1,6 +1,6 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../../host/files/names.ts'
-import { readIdentity } from '../../host/files/wal-head.ts'
+import { readIdentity } from '../host/wal-head.ts'
 
 /** An etcd process on a host, as `/proc` shows it. */
 export interface StartedEtcd {

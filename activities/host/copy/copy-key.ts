@@ -1,8 +1,8 @@
 // The temporary key with which the source of a copy logs in to the destination.
 import { isIP } from 'node:net'
-import { isLoopback } from '../../../dsl/text/address.ts'
+import { isLoopback } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 import { shellCommand } from '../ssh/quote.ts'
 import type { Transfer } from './copy-transfer.ts'
 

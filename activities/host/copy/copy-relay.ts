@@ -3,7 +3,7 @@ import { isBrokenOff } from '../ssh/hosts.ts'
 import type { Plan } from './copy-plan.ts'
 import { readArgv, receiveArgv } from './copy-script.ts'
 import type { Route, Sent, Transfer } from './copy-transfer.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 
 /** Sends blocks through this process, if the source cannot reach the destination. */
 export async function relay(

@@ -3,7 +3,7 @@ import { ActionError } from '../../common/failure.ts'
 import type { Operation } from './copy-plan.ts'
 import { openArgv, openInput } from './copy-script.ts'
 import type { SshHost } from '../ssh/hosts.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 
 export interface CopyProgress {
   readonly phase: 'comparing' | 'sending' | 'proving' | 'finishing'

@@ -33,7 +33,7 @@ import { type CopyProgress, type Route, type Sent, takeOver, type Transfer } fro
 import { SshHost } from '../ssh/hosts.ts'
 import { jobDirectory } from '../ssh/job.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 
 export interface CopyRequest {
   readonly from: RemoteHost

@@ -4,7 +4,7 @@
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import { type Answer, no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { placeFunctions } from '../look/place-functions.ts'
+import { placeFunctions } from '../inspect/place-functions.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { type DataPlace, logApart, stagingSuffix } from './names.ts'
 import { plainName } from './shell-functions.ts'

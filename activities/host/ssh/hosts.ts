@@ -11,7 +11,7 @@ import { ConnectionLost } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 import type { Command, Exited, JobOptions, RemoteHost } from './remote-host.ts'
-import { messageOf } from '../../../dsl/text/text.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 import { hostNamed } from '../../common/look-up.ts'
 
 export interface HostsOptions extends Partial<ConnectSettings> {

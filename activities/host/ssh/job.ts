@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
-import { redactedEnd } from '../../redact/secrets.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { RunOptions, Ran } from './connection.ts'
 import { type JobFrame, JobFrames } from './job-frames.ts'
 import { markReported, waitForJob } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
 import type { Exited, JobOptions } from './remote-host.ts'
-import { messageOf } from '../../../dsl/text/text.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 
 /** The part of a host that a job needs. */
 export interface JobHost {

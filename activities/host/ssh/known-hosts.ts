@@ -1,5 +1,5 @@
 import { createHash, createHmac } from 'node:crypto'
-import { bareAddress, comparable } from '../../../dsl/text/address.ts'
+import { bareAddress, comparable } from '../../../dsl/util/address.ts'
 
 /** One line of a known_hosts file (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT). */
 interface KnownHost {

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
-import { messageOf } from '../../../dsl/text/text.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 
 /** The connection broke. If `sent` is false, the host never received the command. */
 export class ConnectionLost extends Error {

@@ -75,7 +75,7 @@ async function knownSecrets({ environment }: Invocation): Promise<Redactor> {
       import('../../../worker/known-secrets.ts'),
       import('../../../worker/configuration.ts'),
       import('../../../worker/inventory.ts'),
-      import('../../../activities/redact/secrets.ts'),
+      import('../../../activities/common/redact/secrets.ts'),
     ])
   learnSettings(environment, readConfiguration(environment))
   await loadInventory(inventoryFile(undefined, environment)).then(learnInventory, () => undefined)

@@ -2,7 +2,7 @@ import { outcomeLabel, outcomes, sealText } from '../../../audit/report/words.ts
 import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../dsl/inventory/recovery.ts'
-import { elapsed, momentText } from '../../../dsl/text/duration.ts'
+import { elapsed, momentText } from '../../../dsl/util/duration.ts'
 import { type Command, type Flags, type FlagSpec, unknownName } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'

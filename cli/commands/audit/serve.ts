@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { codeOf } from '../../../audit/record/failure.ts'
-import { bareAddress } from '../../../dsl/text/address.ts'
+import { bareAddress } from '../../../dsl/util/address.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp } from '../../home.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { argvText } from '../../../dsl/text/argv-text.ts'
+import { argvText } from '../../../dsl/util/argv-text.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import type { ExtraHost } from '../../../lab/hosts/lab.ts'
 import { type Command, type Flags, type Invocation, UsageError } from '../../command.ts'

@@ -20,7 +20,7 @@ import { clusterNow, untilSound } from '../../support/membership.ts'
 
 /**
  * etcd-maintenance on real hosts with TLS while a client writes: fragmented databases, a full database, and faults during
- * the run. activities/maintenance/actions.test.ts also runs the actions with etcd 3.5.
+ * the run. activities/etcd/maintenance/actions.test.ts also runs the actions with etcd 3.5.
  */
 
 const MiB = 2 ** 20

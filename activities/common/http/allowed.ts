@@ -1,0 +1,51 @@
+import { BlockList, isIP, isIPv6 } from 'node:net'
+import { InputError } from '../failure.ts'
+
+/** Decides whether actions may connect to an address. */
+export interface Allowed {
+  /** True if the name may be used, whatever it resolves to. `name` is a host name or an IP address. */
+  name(name: string): boolean
+  address(address: string): boolean
+}
+
+/**
+ * Reads `QUORATE_HTTP`: host names (`*.example.org` for all below one), IP addresses and networks, separated by blanks.
+ * Without it, every address is allowed except those of this machine and link-local ones, where clouds offer credentials.
+ * Throws `InputError`.
+ */
+export function allowedAddresses(setting: string | undefined): Allowed {
+  const words = (setting ?? '').split(/\s+/).filter((word) => word !== '')
+  if (words.length === 0) return { name: () => false, address: (address) => !contains(own, address) }
+  const list = new BlockList()
+  const names = words.filter((word) => !added(list, word))
+  const wrong = names.find((name) => !/^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*\.?$/i.test(name))
+  if (wrong !== undefined)
+    throw new InputError(
+      `QUORATE_HTTP contains "${wrong}". Write host names, IP addresses or networks, such as "*.example.org 10.0.0.0/8".`,
+    )
+  return {
+    name: (name) => names.some((pattern) => matches(pattern.toLowerCase(), name.toLowerCase())),
+    address: (address) => contains(list, address),
+  }
+}
+
+function added(list: BlockList, word: string): boolean {
+  const [address = '', bits, ...rest] = word.split('/')
+  const family = isIP(address)
+  if (family === 0 || rest.length > 0) return false
+  const most = family === 6 ? 128 : 32
+  if (bits !== undefined && !(/^\d+$/.test(bits) && Number(bits) <= most)) return false
+  list.addSubnet(address, bits === undefined ? most : Number(bits), family === 6 ? 'ipv6' : 'ipv4')
+  return true
+}
+
+const matches = (pattern: string, name: string): boolean =>
+  pattern.startsWith('*.') ? name.endsWith(pattern.slice(1)) : name === pattern
+
+/** `BlockList` also finds IPv4 addresses that are written as IPv6 (`::ffff:127.0.0.1`). */
+const contains = (list: BlockList, address: string): boolean =>
+  list.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')
+
+const own = new BlockList()
+for (const network of ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/127', 'fe80::/10'])
+  added(own, network)

@@ -1,0 +1,135 @@
+import type { Json } from '../../../dsl/program/program.ts'
+import { encodedForms, leastLength } from './encodings.ts'
+import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
+
+/** Redacts known secrets, and text that looks like a secret. */
+export interface Secrets {
+  /** Adds a secret, which is then replaced by `‹redacted NAME›`. Ignores values with fewer than 6 characters. */
+  add(name: string, value: string): void
+  /** Adds each line of a file with a private key or an age identity. */
+  addLines(name: string, text: string): void
+  /**
+   * Redacts a text. With `cut`, also redacts parts of secrets at its ends, because the text is a part of a longer one.
+   */
+  text(text: string, cut?: boolean): string
+  /**
+   * Redacts all texts in a value. Redacts the names of fields only with `keys`, because programs may depend on them.
+   */
+  json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
+  argv(argv: readonly string[]): readonly string[]
+  /** Redacts only known secrets. */
+  known(text: string): string
+  /** Returns the names of the known secrets in a text. */
+  named(text: string): readonly string[]
+}
+
+export function createSecrets(): Secrets {
+  const names = new Map<string, string>()
+  let needles: readonly Needle[] = []
+  const add = (name: string, value: string): void => {
+    if (value.length < leastLength || names.has(value)) return
+    names.set(value, name.includes(value) ? 'secret' : name)
+    needles = [...names]
+      .flatMap(([known, called]) => encodedForms(known).map((text) => ({ text, mark: marker(called) })))
+      .toSorted((a, b) => b.text.length - a.text.length)
+  }
+  const known = (text: string): string => replaced(text, needles)
+  const text = (given: string, cut = false): string => {
+    const whole = redactShapes(known(given))
+    return cut ? withoutCutSecrets(whole, needles) : whole
+  }
+  return {
+    add,
+    addLines(name, content) {
+      for (const line of secretLines(content)) add(name, line)
+    },
+    text,
+    known,
+    json: (value, keys) => redactJson(value, text, keys === 'keys'),
+    argv: (argv) => redactArgv(argv.map(known)),
+    named: (given) =>
+      [...names].flatMap(([value, name]) =>
+        encodedForms(value).some((needle) => given.includes(needle)) ? [name] : [],
+      ),
+  }
+}
+
+/** The secrets of this process. All its outputs share them. */
+export const secrets: Secrets = createSecrets()
+
+/**
+ * Returns the end of a command's output for a message. Redacts before it cuts, because a part of a secret is hard to
+ * find.
+ */
+export const redactedEnd = (text: string, length: number): string =>
+  secrets.text(text.trim(), true).slice(-length)
+
+interface Needle {
+  readonly text: string
+  readonly mark: string
+}
+
+/**
+ * Returns the lines of the private keys in a PEM file, or all lines of another file. Leaves out headers and short
+ * lines.
+ */
+function secretLines(content: string): readonly string[] {
+  const keys = content.match(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[\s\S]*?-----END/g)
+  const lines = (keys?.join('\n') ?? content).split(/\r?\n/).map((line) => line.trim())
+  return lines.filter((line) => line.length >= 16 && !/^(?:-----|#|Proc-Type:|DEK-Info:)/.test(line))
+}
+
+/**
+ * Replaces all secrets by their markers. Does not search within markers, because a secret may be a word of a marker.
+ */
+function replaced(text: string, needles: readonly Needle[]): string {
+  let parts: readonly Part[] = [text]
+  for (const needle of needles) {
+    if (!text.includes(needle.text)) continue
+    parts = parts.flatMap((part) => (typeof part === 'string' ? split(part, needle) : [part]))
+  }
+  return parts.map((part) => (typeof part === 'string' ? part : part.mark)).join('')
+}
+
+type Part = string | { readonly mark: string }
+
+const split = (text: string, { text: needle, mark }: Needle): readonly Part[] =>
+  text.split(needle).flatMap((piece, at) => (at === 0 ? [piece] : [{ mark }, piece]))
+
+/** Shorter parts of a secret reveal little, and would match too much other text. */
+const leastPart = 8
+
+/** Redacts the end of a secret at the beginning of a text, and the beginning of a secret at its end. */
+function withoutCutSecrets(text: string, needles: readonly Needle[]): string {
+  let [from, to, before, after] = [0, text.length, '', '']
+  for (const { text: needle, mark } of needles) {
+    for (let length = needle.length - 1; length >= leastPart; length--) {
+      if (length > from && text.startsWith(needle.slice(-length))) [from, before] = [length, mark]
+      if (text.length - length < to && text.endsWith(needle.slice(0, length)))
+        [to, after] = [text.length - length, mark]
+    }
+  }
+  return from === 0 && to === text.length ? text : `${before}${text.slice(from, Math.max(from, to))}${after}`
+}
+
+function redactJson<Value extends Json | object>(
+  value: Value,
+  text: (given: string) => string,
+  keys: boolean,
+): Value {
+  const walk = (part: unknown): unknown => {
+    if (typeof part === 'string') return text(part)
+    if (Array.isArray(part))
+      return part.every((word) => typeof word === 'string') ? words(part) : part.map(walk)
+    if (typeof part !== 'object' || part === null) return part
+    return Object.fromEntries(
+      Object.entries(part).map(([key, field]) => [
+        keys ? text(key) : key,
+        typeof field === 'string' && isSecretField(key, field) ? marker(key) : walk(field),
+      ]),
+    )
+  }
+  const words = (list: readonly string[]): readonly string[] => redactArgv(list.map((word) => text(word)))
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only the content of strings changes
+  return walk(value) as Value
+}

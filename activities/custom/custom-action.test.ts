@@ -1,0 +1,127 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { readOwnAction } from '../../dsl/compile/own-action.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
+import { runProgram } from '../common/run-program.ts'
+import { createHosts, type Hosts } from '../host/ssh/hosts.ts'
+import { actionFrom } from './custom-action.ts'
+
+jest.setTimeout(60_000)
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-own-'))
+let lab: HostsFixture
+let hosts: Hosts
+beforeAll(async () => {
+  lab = await launchHosts(['a'])
+  hosts = createHosts(lab.inventory, {})
+})
+afterAll(async () => {
+  await hosts.close()
+  await lab.stop()
+  rmSync(directory, { recursive: true })
+})
+
+const head = (effect = 'read') =>
+  `action: 1\nname: node.label\ntitle: label the node\ndescription: Labels it.\neffect: ${effect}\n`
+const host = 'inputs:\n  host: { description: The host }\n'
+const fileOf = (text: string) => readOwnAction(join(directory, 'label.yaml'), text)
+
+let steps = 0
+async function run(text: string, inputs: object): Promise<unknown> {
+  const own = fileOf(text)
+  if (!own.ok) throw new Error(printProblems(own.problems, new Map()))
+  const { signal } = new AbortController()
+  const step = `step-${(steps += 1)}`
+  const context = {
+    run: { id: 'r', key: 'r' },
+    step,
+    timeoutMs: 30_000,
+    signal,
+    host: (name: string) => hosts.host(name, { attempt: step }),
+    program: (program: never) => runProgram(program, signal),
+  }
+  return actionFrom(own.value)
+    .prepare(inputs)
+    .run(context as never)
+}
+
+const echo = `  secretOf: { description: A secret, secret: true }
+  count: { type: integer, description: How many, default: 3 }
+outputs:
+  got: { type: { host: string, secretOf: string, count: integer }, description: What it got }
+run: 'printf "{\\"got\\":%s}" "$(cat)"'
+`
+
+test.each(['host', 'worker'])(
+  'a program on the %s gets its inputs as JSON, with secrets, and prints its outputs',
+  async (on) => {
+    process.env['QUORATE_TEST_LABEL'] = 'geheimnis'
+    const inputs = { host: 'a', secretOf: 'env:QUORATE_TEST_LABEL' }
+    expect(await run(`${head()}on: ${on}\n${host}${echo}`, inputs)).toEqual({
+      got: { host: 'a', secretOf: 'geheimnis', count: 3 },
+    })
+  },
+)
+
+test('a program beside the worker runs in the directory of its file, without the variables of the worker', async () => {
+  process.env['QUORATE_TEST_LABEL'] = 'geheimnis'
+  writeFileSync(join(directory, 'program.sh'), 'echo "{\\"text\\":\\"[$QUORATE_TEST_LABEL]\\"}"')
+  const text = `${head('change')}on: worker\noutputs: { text: { description: d } }\nrun: [sh, program.sh]\n`
+  expect(await run(text, {})).toEqual({ text: '[]' })
+})
+
+test.each<[name: string, text: string, inputs: object, message: RegExp]>([
+  [
+    'a missing input',
+    `${head()}${host}run: ['true']\n`,
+    {},
+    /node.label cannot run with this input: host is missing/,
+  ],
+  ['an unknown input', `${head()}${host}run: ['true']\n`, { host: 'a', x: 1 }, /has no input "x"/],
+  [
+    'a program that fails',
+    `${head()}${host}run: 'echo no; exit 4'\n`,
+    { host: 'a' },
+    /exit code 4. It said: no/,
+  ],
+  [
+    'outputs of another type',
+    `${head()}on: worker\noutputs: { n: { type: integer, description: d } }\nrun: [echo, '{"n":"1"}']\n`,
+    {},
+    /n is a string, but must be an integer/,
+  ],
+  ['a gigabyte', `${head()}on: worker\nrun: 'yes'\n`, {}, /was killed, because it printed more than 1 MiB/],
+  ['a program that does not exist', `${head()}on: worker\nrun: [no-such-program]\n`, {}, /cannot be started/],
+])('reports %s', async (_name, text, inputs, message) => {
+  await expect((async () => run(text, inputs))()).rejects.toThrow(message)
+})
+
+test.each<[name: string, text: string, problems: readonly string[]]>([
+  ['an unknown key', `${head()}runs: x\n`, ['UNKNOWN_KEY 6:1']],
+  ['a host action without a program', `${head()}${host}`, ['WRONG_VALUE 1:1']],
+  [
+    'an activity that would get a secret',
+    `${head()}on: { queue: ops, activity: A }\ninputs:\n  a: { secret: true, description: d }\n`,
+    ['WRONG_VALUE 8:6'],
+  ],
+  ['a host action without a host', `${head()}run: x\n`, ['WRONG_VALUE 1:1']],
+  ['a disruption without its cluster', `${head('disrupt')}${host}run: x\n`, ['WRONG_VALUE 7:3']],
+  [
+    'an unknown type',
+    `${head()}on: worker\nrun: x\noutputs:\n  a: { type: text, description: d }\n`,
+    ['WRONG_VALUE 9:14'],
+  ],
+  [
+    'a default of another type',
+    `${head()}on: worker\nrun: x\ninputs:\n  a: { type: integer, default: x, description: d }\n`,
+    ['WRONG_VALUE 9:32'],
+  ],
+  ['a timeout that is none', `${head()}on: worker\nrun: x\ntimeout: soon\n`, ['WRONG_VALUE 8:10']],
+])('finds %s', (_name, text, expected) => {
+  const read = fileOf(text)
+  const found = read.ok ? [] : read.problems.map(({ code, from }) => `${code} ${from.line}:${from.column}`)
+  expect(found).toEqual(expected)
+})

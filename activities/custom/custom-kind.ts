@@ -1,0 +1,211 @@
+import { asText } from '../../dsl/expression/expression.ts'
+import type { OwnKind } from '../../dsl/compile/own-kind.ts'
+import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
+import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import type { Action, ActionContext } from '../engine/action/action.ts'
+import { asJson } from '../common/as-json.ts'
+import { ActionError, attempt, InputError, RefusedError } from '../common/failure.ts'
+import { checkHost, clusterNamed, memberOn } from '../common/look-up.ts'
+import { withinTime } from '../common/within-time.ts'
+import { checkTwice } from './check-twice.ts'
+import { inventoryHash } from './inventory-hash.ts'
+import type { ClusterKind, Refusal } from '../engine/action/kind.ts'
+
+/** Makes a kind from the file of a user. A quorum is more than half of the members in the inventory. */
+export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<string, Action>): ClusterKind {
+  const [member, spare] = [actionNamed(actions, names.member), actionNamed(actions, names.spare)]
+  const membersOf = (context: ActionContext, { members }: Cluster): Promise<readonly MemberStatus[]> =>
+    Promise.all(Object.entries(members).map(([name, host]) => statusOf(context, member, name, host)))
+  return {
+    members: membersOf,
+    async guardDisruption(context, disruption) {
+      if (!('host' in disruption))
+        throw new InputError(`This action is for etcd, and ${disruption.cluster} runs ${title}.`)
+      const { host } = disruption
+      const cluster = clusterNamed(context.inventory, disruption.cluster)
+      checkHost(cluster, host)
+      const shared = whyOfAnother(context.inventory, cluster, host)
+      if (shared !== undefined)
+        throw new RefusedError(`${title} on ${host} was not taken out of service: ${shared}`, {
+          guard: 'identity',
+        })
+      return checkTwice(context, async () => {
+        const seen = await membersOf(context, cluster)
+        const listed = seen.find((each) => each.host === host)
+        // A member that has just joined is still a spare in the inventory.
+        const { serves } = listed ?? (await statusOf(context, member, title, host))
+        const matters = listed ? serves !== 'no' : serves === 'yes'
+        return {
+          what: `${listed?.name ?? title} on ${host} was not taken out of service`,
+          refusals: [
+            ...refusalsOfStop(seen, host),
+            ...(matters ? await ownWord(context, spare, host, serves) : []),
+          ],
+        }
+      })
+    },
+    guardTaking: async () => [],
+    guardQuorumLost: (context, name) =>
+      checkTwice(context, async () => {
+        const seen = await membersOf(context, clusterNamed(context.inventory, name))
+        const well = seen.filter(({ healthy }) => healthy)
+        if (well.length >= quorumOf(seen))
+          throw new RefusedError(
+            `${name} has not lost its quorum: ${well.map(({ name: one }) => one).join(', ')} are healthy. Nothing was done.`,
+            { guard: 'living' },
+          )
+        return {
+          what: `It is unknown whether ${name} has lost its quorum`,
+          refusals: refusalsOfRecovery(seen),
+        }
+      }),
+    async snapshot(context, cluster) {
+      const seen = await membersOf(context, cluster)
+      return {
+        model: {
+          leader: seen.find(({ isLeader }) => isLeader)?.name ?? '',
+          members: seen.map(({ name, host, version, healthy }) => ({
+            name,
+            id: name,
+            host,
+            learner: false,
+            version,
+            up: healthy,
+          })),
+        },
+        fingerprint: {
+          clusterId: cluster.name,
+          members: seen.map(({ name, host, reachable, version }) => ({
+            name,
+            id: name,
+            host,
+            peerUrls: [],
+            learner: false,
+            answers: reachable,
+            version,
+          })),
+          alarms: [],
+          downgradeTo: '',
+          inventory: inventoryHash(cluster),
+        },
+      }
+    },
+  }
+}
+
+function actionNamed(actions: ReadonlyMap<string, Action>, name: string): Action {
+  const action = actions.get(name)
+  if (action === undefined) throw new InputError(`There is no action ${name}.`)
+  return action
+}
+
+const quorumOf = (members: readonly unknown[]): number => Math.floor(members.length / 2) + 1
+
+/** Returns the reason why a host that is only a spare of this cluster must be left alone, or `undefined`. Pure. */
+export function whyOfAnother(
+  { clusters }: Pick<Inventory, 'clusters'>,
+  cluster: Cluster,
+  host: string,
+): string | undefined {
+  if (memberOn(cluster, host) !== undefined) return undefined
+  const other = Object.values(clusters).find(
+    (each) => each.kind === cluster.kind && memberOn(each, host) !== undefined,
+  )
+  return other && `it is ${memberOn(other, host)} of ${other.name}. Name that cluster in the run.`
+}
+
+/**
+ * Returns why it is unknown whether the quorum is lost. Quorate cannot fence another system, so only a person can vouch
+ * for members that are not known to be down, by overriding `quorum`. Pure.
+ */
+export function refusalsOfRecovery(seen: readonly MemberStatus[]): readonly Refusal[] {
+  if (seen.filter(({ serves }) => serves !== 'no').length < quorumOf(seen)) return []
+  const whys = seen.filter(({ serves }) => serves === 'unknown').map(({ why }) => why.replace(/\.$/, ''))
+  const wayOut =
+    'Unhealthy is not down. If these members certainly serve nobody, start the run with --override quorum.'
+  return [{ guard: 'quorum', why: `${whys.join('; ')}. ${wayOut}` }]
+}
+
+/** Returns the reasons why the members of the inventory cannot spare the one on a host. Pure. */
+export function refusalsOfStop(seen: readonly MemberStatus[], host: string): readonly Refusal[] {
+  const target = seen.find((member) => member.host === host)
+  if (target === undefined) return []
+  const others = seen.filter((member) => member !== target)
+  const unwell = others.filter(({ healthy }) => !healthy)
+  const whys = unwell.map(({ why }) => why.replace(/\.$/, '')).join('; ')
+  const left = others.length - unwell.length
+  const quorum = quorumOf(seen)
+  return [
+    ...(target.serves !== 'no' && unwell.length > 0
+      ? [{ guard: 'health', why: `the others must all be well, and ${whys}.` } as const]
+      : []),
+    ...(left < quorum
+      ? [
+          {
+            guard: 'quorum',
+            why: `${left} of ${seen.length} members would be left, and the quorum is ${quorum}.`,
+          } as const,
+        ]
+      : []),
+  ]
+}
+
+async function ownWord(
+  context: ActionContext,
+  spare: Action,
+  host: string,
+  serves: MemberStatus['serves'],
+): Promise<readonly Refusal[]> {
+  const asked = await attempt(() => ask(context, spare, host))
+  const answer =
+    'value' in asked ? recordOf(asked.value) : { why: `${spare.name} could not be asked: ${asked.why}` }
+  if (answer['spare'] === true) return []
+  const why = asText(asJson(answer['why'])) || `${spare.name} says no.`
+  const hint = serves === 'unknown' ? ' Only a member with the output "down: true" needs no such answer.' : ''
+  return [{ guard: 'quorum', why: `${why}${hint}` }]
+}
+
+async function statusOf(
+  context: ActionContext,
+  action: Action,
+  name: string,
+  host: string,
+): Promise<MemberStatus> {
+  const known = { name, host, isLearner: false, lag: 0 }
+  try {
+    const { healthy, down, why, leader, version } = recordOf(await ask(context, action, host))
+    const reason = asText(asJson(why ?? '')) || 'it is not healthy'
+    return {
+      ...known,
+      reachable: true,
+      serves: healthy === true ? 'yes' : down === true ? 'no' : 'unknown',
+      healthy: healthy === true,
+      why: healthy === true ? '' : `${name} on ${host}: ${reason}`,
+      isLeader: leader === true,
+      version: asText(asJson(version ?? '')),
+    }
+  } catch (error) {
+    if (!(error instanceof Error) || context.signal.aborted) throw error
+    const why = `${name} on ${host} could not be asked: ${error.message}`
+    return {
+      ...known,
+      reachable: false,
+      serves: 'unknown',
+      healthy: false,
+      why,
+      isLeader: false,
+      version: '',
+    }
+  }
+}
+
+const timeoutMs = 15_000
+
+function ask(context: ActionContext, action: Action, host: string): Promise<unknown> {
+  return withinTime(
+    { ms: timeoutMs, signal: context.signal },
+    (signal) => action.prepare({ host }).run({ ...context, timeoutMs, signal }),
+    () => new ActionError(`${action.name} did not answer within ${timeoutMs / 1000} s.`),
+  )
+}

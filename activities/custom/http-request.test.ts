@@ -1,0 +1,153 @@
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { httpRequestChange, httpRequestRead } from './http-request.ts'
+import { requirePreconditions } from '../engine/action/preconditions.ts'
+import { allowedAddresses } from '../common/http/allowed.ts'
+import { createHttp } from '../common/http/client.ts'
+
+jest.setTimeout(20_000)
+
+let server: Server
+let other: Server
+const seen: { method: string | undefined; url: string | undefined; headers: object; body: string }[] = []
+const base = (of = server): string => `http://127.0.0.1:${(of.address() as AddressInfo).port}`
+
+beforeAll(async () => {
+  server = createServer((request, response) => {
+    let body = ''
+    request.on('data', (chunk) => (body += chunk))
+    request.on('end', () => {
+      const { method, url = '', headers } = request
+      seen.push({ method, url, headers, body })
+      if (url === '/hang-up') return void request.socket.destroy()
+      if (url === '/moved') return void response.writeHead(302, { location: `${base(other)}/there` }).end()
+      if (url === '/round') return void response.writeHead(302, { location: '/round' }).end()
+      if (url === '/long') return void response.end('x'.repeat(2_000_000))
+      response.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200)).end(JSON.stringify({ got: body, n: 1 }))
+    })
+  })
+  other = createServer((request, response) => response.end(JSON.stringify(request.headers)))
+  for (const each of [server, other]) await new Promise<void>((done) => each.listen(0, '127.0.0.1', done))
+})
+afterAll(() => [server, other].forEach((each) => each.close()))
+
+const http = createHttp(allowedAddresses('127.0.0.1'))
+const { signal } = new AbortController()
+const context = { http: (asked: never) => http(asked, signal) }
+const read = (path: string, more = {}) =>
+  httpRequestRead.prepare({ url: `${base()}${path}`, ...more }).run(context as never)
+const change = (path: string, more = {}) =>
+  httpRequestChange.prepare({ url: `${base()}${path}`, ...more }).run(context as never)
+
+test('sends JSON with a secret header, and reads a typed answer', async () => {
+  process.env['QUORATE_TEST_AUTH'] = 'Bearer abcdef123'
+  const asked = {
+    method: 'PUT',
+    json: { a: 'ö' },
+    secretHeaders: { Authorization: 'env:QUORATE_TEST_AUTH' },
+    returns: { json: { got: 'string', 'left?': 'integer' } },
+  }
+  expect(await change('/silences?x=1', asked)).toEqual({
+    status: 200,
+    returned: { got: '{"a":"ö"}', left: null },
+  })
+  expect(seen.at(-1)).toMatchObject({
+    method: 'PUT',
+    url: '/silences?x=1',
+    headers: { authorization: 'Bearer abcdef123', 'content-type': 'application/json' },
+  })
+})
+
+test('a read follows a redirect, but takes its headers to no other server', async () => {
+  const { returned } = (await read('/moved', {
+    headers: { 'x-token': 'abc' },
+    returns: { json: 'any' },
+  })) as {
+    returned: object
+  }
+  expect(returned).toHaveProperty('host')
+  expect(returned).not.toHaveProperty('x-token')
+})
+
+test.each<[name: string, of: () => Promise<unknown>, error: string, message: RegExp]>([
+  ['a read that fails', () => read('/503'), 'ActionError', /answered 503: {"got"/],
+  ['a change that the server refuses', () => change('/404'), 'RefusedError', /answered 404/],
+  ['a change that the server may have made', () => change('/502'), 'UnknownOutcomeError', /answered 502/],
+  ['a change without an answer', () => change('/hang-up'), 'UnknownOutcomeError', /may have received/],
+  ['a change that redirects', () => change('/moved'), 'UnknownOutcomeError', /answered 302/],
+  ['a change that points to its result', () => change('/303'), 'UnknownOutcomeError', /answered 303/],
+  ['a change that belongs elsewhere', () => change('/307'), 'ActionError', /answered 307/],
+  [
+    'a change with another success',
+    () => change('/200', { statuses: [201] }),
+    'UnknownOutcomeError',
+    /add it to statuses/,
+  ],
+  ['a change with a long answer', () => change('/long'), 'UnknownOutcomeError', /answered 200, but .* 1 MiB/],
+  ['redirects without end', () => read('/round'), 'ActionError', /redirects more than 5 times/],
+  ['a long answer', () => read('/long'), 'ActionError', /longer than 1 MiB/],
+  [
+    'half a JSON',
+    () => read('/', { returns: { json: 'integer' } }),
+    'UnknownOutcomeError',
+    /it is a map, but must be an integer/,
+  ],
+  [
+    'a closed port',
+    () => change('', { url: 'http://127.0.0.1:1/' }),
+    'ActionError',
+    /ECONNREFUSED.*Nothing was sent/,
+  ],
+  ['another protocol', () => read('', { url: 'file:///etc/passwd' }), 'InputError', /The URL is invalid/],
+  [
+    'an address that is not allowed',
+    () => read('', { url: 'http://127.0.0.2/' }),
+    'RefusedError',
+    /Allow it in QUORATE_HTTP/,
+  ],
+])('reports %s', async (_name, of, name, message) => {
+  await expect(of()).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
+})
+
+test.each<[name: string, input: object, precondition: string]>([
+  ['an address that is not allowed', { url: 'http://127.0.0.2/' }, 'address-allowed'],
+  ['an invalid URL', { url: 'nowhere' }, 'address-allowed'],
+  ['a missing secret', { secretHeaders: { a: 'env:QUORATE_TEST_UNSET' } }, 'secrets-readable'],
+  ['a wrong type', { returns: { json: 'intger' } }, 'returns-valid'],
+])('a change with %s is refused before anything is sent', async (_name, input, precondition) => {
+  const before = seen.length
+  const prepared = httpRequestChange.prepare({ url: base(), ...input })
+  await expect(requirePreconditions(prepared, context as never)).rejects.toMatchObject({ precondition })
+  expect(seen).toHaveLength(before)
+})
+
+test('a status can be expected', async () => {
+  expect(await read('/404', { statuses: [404] })).toMatchObject({ status: 404 })
+})
+
+test.each<[setting: string | undefined, address: string, allowed: boolean]>([
+  [undefined, '10.0.0.1', true],
+  [undefined, '2001:db8::1', true],
+  [undefined, '127.0.0.1', false],
+  [undefined, '::1', false],
+  [undefined, '::ffff:127.0.0.1', false],
+  [undefined, '169.254.169.254', false],
+  ['10.0.0.0/8 192.0.2.1', '10.9.9.9', true],
+  ['10.0.0.0/8 192.0.2.1', '192.0.2.1', true],
+  ['10.0.0.0/8 192.0.2.1', '192.0.2.2', false],
+  ['*.example.org', '10.0.0.1', false],
+])('with QUORATE_HTTP=%s, %s: %s', (setting, address, expected) => {
+  expect(allowedAddresses(setting).address(address)).toBe(expected)
+})
+
+test('names are allowed exactly, or all below one', () => {
+  const { name } = allowedAddresses('alerts.example.org *.corp.example')
+  expect(['alerts.example.org', 'A.corp.example', 'corp.example', 'x.alerts.example.org'].map(name)).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ])
+  expect(() => allowedAddresses('https://example.org')).toThrow(/QUORATE_HTTP contains "https:/)
+})

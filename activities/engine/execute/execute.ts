@@ -1,0 +1,272 @@
+import { ApplicationFailure } from '@temporalio/common'
+import type { Json } from '../../../dsl/program/program.ts'
+import type { ActionRequest, FailureKind, GateCall } from '../../../workflows/contract/ports.ts'
+import type { Action, ActionContext, ElsewhereCall, PreparedAction, Progress } from '../action/action.ts'
+import { runProgram } from '../../common/run-program.ts'
+import { asJson } from '../../common/as-json.ts'
+import type { Environment } from '../action/environment.ts'
+import type { Refusal } from '../action/kind.ts'
+import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { requirePreconditions } from '../action/preconditions.ts'
+import { pollGate } from '../action/gate.ts'
+import { atAddress } from '../../host/ssh/hosts.ts'
+import { bringingPrograms } from '../../etcd/upgrade/pod-programs.ts'
+import { guarded, harms, oneDisruption, refuseOtherCluster } from './guards.ts'
+import { kindOf } from './kind-of.ts'
+import { clusterNamed, etcdClusterNamed } from '../../common/look-up.ts'
+import { changeObserver, commandObserver } from './observers.ts'
+import { type Ended, recordedCall, type RecordedCall } from './recorded-call.ts'
+import { withinTime } from '../../common/within-time.ts'
+import { workerFiles } from './worker-files.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+
+/** One attempt at an action. */
+export interface Attempt {
+  /** The same if Temporal repeats the attempt after its worker died, and new for each retry by the run. */
+  readonly id: string
+  /** Counts the repetitions, from 1. */
+  readonly number: number
+  /** Default: the timeout of the action. */
+  readonly timeoutMs?: number
+  /** Aborts when the activity is cancelled or the worker stops. */
+  readonly signal: AbortSignal
+  heartbeat(progress: Json): void
+  /** Returns the reason why the run does not hold the cluster's lock, or undefined if it does. */
+  readonly whyUnlocked?: (cluster: string, signal: AbortSignal) => Promise<string | undefined>
+  /** Runs an activity of other workers. */
+  readonly elsewhere?: (call: ElsewhereCall, signal: AbortSignal) => Promise<Json>
+}
+
+/**
+ * Runs an action, or polls it as a gate. Checks the input, the probe and the guards, enforces the timeout, and records
+ * everything. A change that cannot be recorded first is not made. Converts errors to failures that Temporal does not
+ * retry; see `toFailure`. Throws the signal's reason if the attempt was cancelled.
+ */
+export async function executeAction(
+  action: Action,
+  request: ActionRequest,
+  environment: Environment,
+  attempt: Attempt,
+): Promise<Json> {
+  const heartbeat = startHeartbeat(attempt)
+  const record = recordedCall({ action, request, environment, attempt })
+  try {
+    const ended = await perform({ action, request, environment, attempt, record, onProgress: heartbeat.show })
+    await record.ended(ended)
+    return ended.output
+  } catch (error) {
+    if (attempt.signal.aborted) {
+      await record.cancelled(messageOf(error))
+      throw attempt.signal.reason
+    }
+    const known = classified(action, record.stopped() ?? error)
+    throw toFailure(action, await record.failed(kinds[known.name], known))
+  } finally {
+    heartbeat.stop()
+  }
+}
+
+/**
+ * Converts an error to a failure that Temporal does not retry. `type` is its class, and `details[0]` contains its kind.
+ */
+export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknown): ApplicationFailure {
+  const known = classified(action, error)
+  return ApplicationFailure.create({
+    message: known.message,
+    type: known.name,
+    nonRetryable: true,
+    details: [
+      {
+        kind: kinds[known.name],
+        ...(known instanceof RefusedError && known.guard !== undefined && { guard: known.guard }),
+      },
+    ],
+    ...(error instanceof Error && { cause: error }),
+  })
+}
+
+type Classified = InputError | RefusedError | ActionError | UnknownOutcomeError
+
+export const kinds: Readonly<Record<Classified['name'], FailureKind>> = {
+  InputError: 'refused',
+  RefusedError: 'refused',
+  ActionError: 'failed',
+  UnknownOutcomeError: 'unknown',
+}
+
+/**
+ * Converts an error to one of the four known classes. An unexpected error is a bug in Quorate, and leaves the outcome
+ * of a change unknown. A read changes nothing, so its outcome is never unknown.
+ */
+export function classified({ name, effect }: Pick<Action, 'name' | 'effect'>, error: unknown): Classified {
+  if (error instanceof InputError || error instanceof RefusedError || error instanceof ActionError)
+    return error
+  const known = error instanceof UnknownOutcomeError
+  if (known && effect !== 'read') return error
+  const message = known
+    ? error.message
+    : `${name} failed unexpectedly: ${messageOf(error)}. This is a mistake in Quorate: please report it.`
+  return new (effect === 'read' ? ActionError : UnknownOutcomeError)(message, { cause: error })
+}
+
+interface Call {
+  readonly action: Action
+  readonly request: ActionRequest
+  readonly environment: Environment
+  readonly attempt: Attempt
+}
+
+interface Performance extends Call {
+  readonly record: RecordedCall
+  readonly onProgress: (progress: Progress) => void
+}
+
+async function perform(performance: Performance): Promise<Ended> {
+  const { action, request, attempt, record } = performance
+  const prepared = action.prepare(request.with)
+  if (request.gate) return { name: 'action.done', output: await runGate(performance, prepared, request.gate) }
+  await record.begin()
+  const limits = {
+    ms: attempt.timeoutMs ?? action.timeoutMs,
+    signal: AbortSignal.any([attempt.signal, record.signal]),
+  }
+  return withinTime(limits, (signal) => runOnce(performance, prepared, signal), timedOut(action, limits.ms))
+}
+
+async function runOnce(
+  performance: Performance,
+  prepared: PreparedAction,
+  signal: AbortSignal,
+): Promise<Ended> {
+  const context = await contextFor(performance, signal)
+  const found = await prepared.probe?.(context)
+  if (found !== undefined) return { name: 'action.found', output: asJson(found) }
+  const { action, request, attempt } = performance
+  refuseOtherCluster(action, prepared, request)
+  const release = oneDisruption(context, prepared.disrupts?.cluster)
+  try {
+    if (harms(action)) await refuseUnlocked(attempt, request, signal)
+    await requirePreconditions(prepared, context)
+    await recordGuard(
+      performance,
+      prepared,
+      await guarded(action, prepared, context, performance.environment),
+    )
+    return { name: 'action.done', output: asJson(await prepared.run(context)) }
+  } finally {
+    release()
+  }
+}
+
+/** Refuses the action if the run does not hold the lock. A person can end the lock, or start an activity without it. */
+async function refuseUnlocked(
+  { whyUnlocked }: Attempt,
+  { run }: ActionRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  if (run.cluster === undefined) return
+  const why = await whyUnlocked?.(run.cluster, signal)
+  if (why !== undefined) throw new RefusedError(`Nothing was done: ${why}`, { guard: 'lock' })
+}
+
+/** Records that the guard passed, or the refusals that a person has overridden. */
+async function recordGuard(
+  { record, request: { overrides = [] } }: Performance,
+  { disrupts }: PreparedAction,
+  overridden: readonly Refusal[],
+): Promise<void> {
+  for (const { guard, why } of overridden) {
+    const { by = '', comment = '', reason = '' } = overrides.find((one) => one.guard === guard) ?? {}
+    await record.guard('guard.overridden', { guard, refusal: why, by, comment, reason })
+  }
+  if (disrupts && overridden.length === 0) await record.guard('guard.passed', { asked: asJson(disrupts) })
+}
+
+async function runGate(performance: Performance, prepared: PreparedAction, gate: GateCall): Promise<Json> {
+  const { action, attempt, record, onProgress } = performance
+  if (action.effect !== 'read')
+    throw new InputError(
+      `${action.name} cannot be a gate, because a gate runs its action many times and this one has an effect (${action.effect}).`,
+    )
+  const look = async (limitMs: number) => {
+    record.polled()
+    const ms = Math.min(limitMs, action.timeoutMs)
+    const output = await withinTime(
+      { ms, signal: attempt.signal },
+      async (signal) => asJson(await prepared.run(await contextFor(performance, signal))),
+      timedOut(action, ms),
+    )
+    record.saw(output)
+    return output
+  }
+  return pollGate(gate, { look, signal: attempt.signal, onProgress })
+}
+
+function timedOut({ name, effect }: Action, ms: number): () => Error {
+  const message = `${name} did not end within ${ms / 1000} s`
+  return () =>
+    effect === 'read'
+      ? new ActionError(`${message}. Nothing was changed.`)
+      : new UnknownOutcomeError(
+          `${message}. It may still be running. A retry attaches to it or finds its effect.`,
+        )
+}
+
+async function contextFor(performance: Performance, signal: AbortSignal): Promise<ActionContext> {
+  const { request, environment, attempt, action, record, onProgress } = performance
+  const inventory = await environment.inventory()
+  const hostsAt = (name: string, at?: string) =>
+    environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
+  const scope = { attempt: attempt.id, repeated: attempt.number > 1, signal }
+  const recorded = commandObserver(record.recorder, action)
+  const context: ActionContext = {
+    run: request.run,
+    step: request.step,
+    quorum: request.quorum ?? 'kept',
+    ...(request.overrides && { overrides: request.overrides }),
+    timeoutMs: attempt.timeoutMs ?? action.timeoutMs,
+    inventory,
+    signal,
+    progress: onProgress,
+    program: async (program) => {
+      if (program.reads || !scope.repeated) return runProgram(program, signal)
+      throw new UnknownOutcomeError(
+        `${action.name} ran on a worker that has died. Check what it did, then retry, or skip the step.`,
+      )
+    },
+    elsewhere: async (call) => {
+      if (attempt.elsewhere) return attempt.elsewhere(call, signal)
+      throw new InputError('Activities of other workers need Temporal.')
+    },
+    http: (asked) => environment.http(asked, signal),
+    files: {
+      async replace(...given) {
+        record.touch()
+        await workerFiles.replace(...given)
+      },
+    },
+    host: (name, at) => hostsAt(name, at).host(name, { ...scope, onCommand: withPrograms(at) }),
+    cluster: (name) =>
+      environment.etcd.cluster(etcdClusterNamed(inventory, name), changeObserver(record.recorder)),
+    members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
+  }
+  const host: ActionContext['host'] = (name, at) =>
+    hostsAt(name, at).host(name, { ...scope, onCommand: recorded })
+  const withPrograms = bringingPrograms({ ...context, host }, recorded)
+  return context
+}
+
+/**
+ * Sends a heartbeat with the latest progress about once a second. A shorter action sends none, because its end would
+ * wait for the answer.
+ */
+function startHeartbeat(attempt: Attempt) {
+  let shown: Json = null
+  const timer = setInterval(() => attempt.heartbeat(shown), 1000)
+  return {
+    show(progress: Progress) {
+      shown = asJson(progress)
+    },
+    stop: () => clearInterval(timer),
+  }
+}

@@ -1,0 +1,88 @@
+import { createHash } from 'node:crypto'
+import { isUtf8 } from 'node:buffer'
+import { constants } from 'node:os'
+import type { Json } from '../../../dsl/program/program.ts'
+import type { Action } from '../action/action.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+import { asJson } from '../../common/as-json.ts'
+import type { ChangeObserver } from '../../etcd/client/cluster.ts'
+import { EtcdError } from '../../etcd/client/errors.ts'
+import { digested, printed } from './printed.ts'
+import type { Recorder } from './recorder.ts'
+import { secrets } from '../../common/redact/secrets.ts'
+import type { CommandObserver, CommandOutcome } from '../../host/ssh/hosts.ts'
+
+/**
+ * Records the commands of an action. A command that may change something is recorded before it is sent and after it
+ * ended, a command that only reads before the next change. The commands of a read action are not recorded, because
+ * its output is.
+ */
+export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effect'>): CommandObserver {
+  return async ({ kind, host, argv: whole, key, reads, prints }) => {
+    if (effect === 'read' && kind === 'exec') return async () => undefined
+    const entry = record.entries()
+    const argv = secrets.argv(whole)
+    const begun = { kind, argv, ...(key !== undefined && { key }) }
+    if (reads !== true) await record.intent(entry('command.begun', begun, { host }), 'effect')
+    return async (outcome) => {
+      const { code, error, ms } = outcome
+      const stdout = (prints === 'data' ? digested : printed)(outcome.stdout, outcome.lost?.stdout)
+      const stderr = printed(outcome.stderr, outcome.lost?.stderr)
+      const signal = code === undefined ? undefined : signalOf(code)
+      const ended = {
+        ...begun,
+        ms,
+        stdout: stdout.output,
+        stderr: stderr.output,
+        ...(code !== undefined && { code }),
+        ...(signal !== undefined && { signal }),
+        ...(error !== undefined && { error }),
+      }
+      const blobs = [stdout, stderr].flatMap(({ blob }) => (blob ? [blob] : []))
+      const end = entry(endOf(outcome), ended, { host, blobs })
+      await (reads === true ? record.later(end) : record.outcome(end))
+    }
+  }
+}
+
+function endOf({ code, unknown }: CommandOutcome): 'command.done' | 'command.failed' | 'command.unknown' {
+  if (unknown) return 'command.unknown'
+  return code === 0 ? 'command.done' : 'command.failed'
+}
+
+const signalNames = new Map(
+  Object.entries(constants.signals).map(([name, number]) => [number, name.slice(3)]),
+)
+
+/** Returns the name of the signal that ended a command. Its exit code is then 128 + the number of the signal. */
+const signalOf = (code: number): string | undefined => signalNames.get(code - 128)
+
+/** Records every call that changes a cluster, before it is sent and after it ended. */
+export function changeObserver(record: Recorder): ChangeObserver {
+  return async ({ host, call, request }) => {
+    const entry = record.entries()
+    await record.intent(entry('etcd.begun', { call, request: asJson(readable(request)) }, { host }), 'effect')
+    return async ({ ms, error }) => {
+      if (error === undefined) return record.outcome(entry('etcd.done', { call, ms }, { host }))
+      const unknown = !(error instanceof EtcdError) || error.ambiguous
+      return record.outcome(
+        entry(unknown ? 'etcd.unknown' : 'etcd.failed', { call, ms, message: messageOf(error) }, { host }),
+      )
+    }
+  }
+}
+
+/** Replaces bytes in a request by text if they are short and valid UTF-8, else by their size and digest. */
+function readable(request: object): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(
+    Object.entries(request).map(([field, value]: [string, unknown]) => [
+      field,
+      value instanceof Uint8Array ? bytesAsJson(value) : value,
+    ]),
+  )
+}
+
+function bytesAsJson(bytes: Uint8Array): Json {
+  if (bytes.length <= 1024 && isUtf8(bytes)) return Buffer.from(bytes).toString()
+  return { bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') }
+}

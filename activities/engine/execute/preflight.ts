@@ -1,0 +1,96 @@
+import type { PreconditionSpec } from '../../../dsl/program/action-spec.ts'
+import { canonicalText } from '../../../dsl/util/canonical.ts'
+import type { RunIdentity, UnmetPrecondition } from '../../../workflows/contract/ports.ts'
+import type { UpcomingChange } from '../../../workflows/contract/preflight.ts'
+import type { Action, ActionContext } from '../action/action.ts'
+import type { Environment } from '../action/environment.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
+import { withinTime } from '../../common/within-time.ts'
+import { classified } from './execute.ts'
+import { checkableNow, isTouchedBy } from './preflight-order.ts'
+import { readingContext } from './reading-context.ts'
+
+export interface Preflight {
+  readonly run: RunIdentity
+  readonly catalogue: ReadonlyMap<string, Action>
+  readonly environment: Environment
+  readonly signal: AbortSignal
+  /** Also check the changes that the run can do without. */
+  readonly optionalToo: boolean
+}
+
+const checkMs = 120_000
+/** sshd allows ten sessions on a connection (MaxSessions in sshd_config(5)). */
+const changesAtOnce = 6
+
+/** Evaluates the preconditions of a run's changes before the first one. Returns the changes that would be refused. */
+export async function findUnmetPreconditions(
+  changes: readonly UpcomingChange[],
+  preflight: Preflight,
+): Promise<readonly UnmetPrecondition[]> {
+  const answers = new Map<string, Promise<Answer>>()
+  const unmet: (UnmetPrecondition | undefined)[] = []
+  const waiting = [...changes.entries()].filter(([, { optional }]) => preflight.optionalToo || !optional)
+  const work = async (): Promise<void> => {
+    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+      const [index, change] = next
+      const answer = await checkChange(change, changes.slice(0, index), answers, preflight)
+      const { step, summary, optional } = change
+      if (answer.is !== 'yes') unmet[index] = { step, summary, optional, why: answer.why }
+    }
+  }
+  await Promise.all(Array.from({ length: changesAtOnce }, work))
+  return unmet.filter((one) => one !== undefined)
+}
+
+/** `answers` holds the checks so far, because many steps of a run ask the same of the same host. */
+async function checkChange(
+  change: UpcomingChange,
+  earlier: readonly UpcomingChange[],
+  answers: Map<string, Promise<Answer>>,
+  preflight: Preflight,
+): Promise<Answer> {
+  const { catalogue } = preflight
+  const action = catalogue.get(change.action ?? '')
+  if (action === undefined) return yes
+  const ask = (spec: PreconditionSpec): Promise<Answer> => {
+    const input = spec.inputs.map((field) => change.with[field] ?? null)
+    const key = `${action.name} ${spec.name} ${change.quorum} ${canonicalText(input)}`
+    const check = async (context: ActionContext) =>
+      (await action.bindPrecondition?.(spec.name, change.with)?.check(context)) ?? yes
+    const answer = answers.get(key) ?? answerOf(action, change, preflight, check)
+    answers.set(key, answer)
+    return answer
+  }
+  const answer = allOf(await Promise.all(checkableNow(change, earlier, catalogue).map(ask)))
+  if (answer.is === 'yes' || change.unknown.length > 0 || isTouchedBy(earlier, change)) return answer
+  // The action asks for its preconditions only if its effect is not there yet.
+  const isDone = await answerOf(action, change, preflight, async (context) =>
+    (await action.prepare(change.with).probe?.(context)) === undefined ? answer : yes,
+  )
+  return isDone.is === 'yes' ? yes : answer
+}
+
+/** Runs a check that can only read. A check that fails or takes too long has the answer `unknown`. */
+async function answerOf(
+  { name }: Action,
+  { step, quorum }: UpcomingChange,
+  { run, environment, signal }: Preflight,
+  check: (context: ActionContext) => Promise<Answer>,
+): Promise<Answer> {
+  try {
+    return await withinTime(
+      { ms: checkMs, signal },
+      async (within) =>
+        check(await readingContext(environment, { run, step, quorum, timeoutMs: checkMs }, within)),
+      () => new ActionError(`the check took more than ${checkMs / 1000} s.`),
+    )
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof InputError || error instanceof RefusedError) return no(error.message)
+    return unknown(
+      `It is unknown whether this can be done: ${classified({ name, effect: 'read' }, error).message}`,
+    )
+  }
+}

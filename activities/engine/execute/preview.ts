@@ -1,0 +1,181 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { z } from 'zod'
+import type { Json } from '../../../dsl/program/program.ts'
+import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
+import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
+import type { FailureKind } from '../../../workflows/contract/ports.ts'
+import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
+import type { Environment } from '../action/environment.ts'
+import { requirePreconditions } from '../action/preconditions.ts'
+import { asJson } from '../../common/as-json.ts'
+import { classified, kinds } from './execute.ts'
+import { guarded, harms } from './guards.ts'
+import { ActionError } from '../../common/failure.ts'
+import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
+import { readingContext } from './reading-context.ts'
+
+/**
+ * Predicts the changes of an action by running its code without making them. The code reads from the real cluster, and
+ * each command, call and file that would change something is noted instead. The code continues until it needs the
+ * result of a change. Throws the signal's reason if the preview was cancelled.
+ */
+export async function previewAction(
+  action: Action,
+  asked: PreviewRequest,
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<Preview> {
+  const { request, model, unknown = [] } = asked
+  if (unknown.length > 0) return { changes: [], complete: false, ...partlyForeseen(action, asked) }
+  const stop = new AbortController()
+  const record = changeRecord()
+  try {
+    const ended = AbortSignal.any([signal, stop.signal])
+    const context = await readingContext(environment, { ...request, timeoutMs: longestMs, record }, ended)
+    const prepared = action.prepare(request.with)
+    const preview = await changesOf({ action, prepared, context, record, environment })
+    signal.throwIfAborted()
+    return { ...withoutRunKey(preview, request.run.key), ...(model && predicted(prepared, model)) }
+  } catch (error) {
+    signal.throwIfAborted()
+    return { changes: record.changes, complete: false, stopped: stopped(action, error) }
+  } finally {
+    stop.abort()
+  }
+}
+
+/** Predicts the cluster after the action, and while the action has a member out of service. */
+function predicted(
+  { foresees, disrupts }: PreparedAction,
+  model: ClusterModel,
+): Pick<Preview, 'model' | 'meanwhile'> {
+  if (foresees !== undefined) return { model: foresees(model) }
+  return disrupts !== undefined && 'host' in disrupts
+    ? { meanwhile: memberStopped(model, disrupts.host) }
+    : {}
+}
+
+/** Replaces the key of the plan by `RUN`, because the run will have another key. */
+function withoutRunKey<Part extends object>(preview: Part, key: string): Part {
+  return z.custom<Part>().parse(JSON.parse(JSON.stringify(preview).replaceAll(key, 'RUN')))
+}
+
+/**
+ * Predicts the cluster although some inputs are unknown. This mostly works, because the prediction rarely depends on
+ * other inputs than the host and the member.
+ */
+function partlyForeseen(
+  action: Action,
+  { request, model, unknown = [] }: PreviewRequest,
+): Pick<Preview, 'model' | 'meanwhile'> {
+  if (model === undefined) return {}
+  try {
+    const blanks = Object.fromEntries(unknown.map((name) => [name, blankFor(action, name)]))
+    return predicted(action.prepare({ ...request.with, ...blanks }), model)
+  } catch {
+    return {}
+  }
+}
+
+/** Returns an empty value of the input's type. */
+function blankFor({ input }: Action, name: string): Json {
+  const fields = z
+    .object({ properties: z.record(z.string(), z.object({ type: z.string().optional() })) })
+    .parse(input)
+  const blanks: Readonly<Record<string, Json>> = {
+    array: [],
+    integer: 0,
+    number: 0,
+    boolean: false,
+    object: {},
+  }
+  return blanks[fields.properties[name]?.type ?? ''] ?? ''
+}
+
+interface Previewing {
+  readonly action: Action
+  readonly prepared: PreparedAction
+  readonly context: ActionContext
+  readonly record: ChangeRecord
+  readonly environment: Environment
+}
+
+async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>> {
+  const { action, prepared, context, record } = previewing
+  const there = await prepared.probe?.(context)
+  if (there !== undefined) return { there: asJson(there), changes: [], complete: true }
+  const guard = await verdict(previewing)
+  const end = await runUntilKnown(prepared, context, record)
+  const { changes } = record
+  const known = { ...(guard && { guard }), changes }
+  if (end.kind === 'abandoned' || (end.kind === 'failed' && changes.length > 0))
+    return { ...known, complete: prepared.oneChange === true }
+  if (end.kind === 'failed') return { ...known, complete: false, stopped: stopped(action, end.error) }
+  return { ...known, complete: true, ...(changes.length === 0 && { there: asJson(end.output) }) }
+}
+
+async function verdict({ action, prepared, context, environment }: Previewing): Promise<Preview['guard']> {
+  const isGuarded =
+    context.quorum === 'lost' ? harms(action) : (prepared.disrupts ?? prepared.takes) !== undefined
+  if (!isGuarded) return undefined
+  try {
+    await guarded(action, prepared, context, environment)
+    return { passes: true }
+  } catch (error) {
+    return { passes: false, why: stopped(action, error).message }
+  }
+}
+
+type End =
+  | { readonly kind: 'done'; readonly output: unknown }
+  | { readonly kind: 'failed'; readonly error: unknown }
+  | { readonly kind: 'abandoned' }
+
+/**
+ * Runs the action's code. Abandons it some time after the first change, because it may wait for an effect that never
+ * comes, and in any case after `longestMs`.
+ */
+async function runUntilKnown(
+  prepared: PreparedAction,
+  context: ActionContext,
+  record: ChangeRecord,
+): Promise<End> {
+  const running: Promise<End> = prepared
+    .run(context)
+    .catch(async (error: unknown) => {
+      // The code assumes its preconditions, so an unmet one is the better reason.
+      if (record.changes.length === 0) await requirePreconditions(prepared, context)
+      throw error
+    })
+    .then(
+      (output): End => ({ kind: 'done', output }),
+      (error: unknown): End => ({ kind: 'failed', error }),
+    )
+  const timers = new AbortController()
+  const { signal } = timers
+  const abandonAfter = async (ms: number): Promise<End> => {
+    await sleep(ms, undefined, { signal }).catch(() => undefined)
+    return { kind: 'abandoned' }
+  }
+  const timeouts = [abandonAfter(longestMs), record.first.then(() => abandonAfter(afterFirstMs))]
+  try {
+    const end = await Promise.race([running, ...timeouts])
+    if (end.kind !== 'abandoned' || record.changes.length > 0) return end
+    return {
+      kind: 'failed',
+      error: new ActionError(
+        `The action waited for more than ${longestMs / 1000} s before its first change.`,
+      ),
+    }
+  } finally {
+    timers.abort()
+  }
+}
+
+const afterFirstMs = 1500
+const longestMs = 15_000
+
+function stopped({ name }: Action, error: unknown): { readonly kind: FailureKind; readonly message: string } {
+  const known = classified({ name, effect: 'read' }, error)
+  return { kind: kinds[known.name], message: known.message }
+}

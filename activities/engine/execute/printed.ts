@@ -1,0 +1,38 @@
+import { createHash } from 'node:crypto'
+import type { Output } from '../../../audit/record/event.ts'
+import { secrets } from '../../common/redact/secrets.ts'
+
+/** The output of a command as an event contains it. */
+export interface Printed {
+  readonly output: Output
+  /** The whole output, if it is too long for the event. */
+  readonly blob?: Uint8Array
+}
+
+const endBytes = 2048
+
+/** Redacts an output and shortens it for an event. `lost` is the number of bytes that are missing at its beginning. */
+export function printed(text: string, lost = 0): Printed {
+  const whole = Buffer.from(secrets.text(text, lost > 0))
+  const sha256 = createHash('sha256').update(whole).digest('hex')
+  const facts = { bytes: whole.length, sha256, ...(lost > 0 && { lost }) }
+  if (whole.length <= 2 * endBytes) return { output: { ...facts, head: whole.toString(), tail: '' } }
+  return {
+    output: {
+      ...facts,
+      head: textOf(whole.subarray(0, endBytes)),
+      tail: textOf(whole.subarray(-endBytes)),
+      blob: sha256,
+    },
+    blob: whole,
+  }
+}
+
+/** Returns only the size and the digest of an output that contains data of a cluster. */
+export function digested(text: string, lost = 0): Printed {
+  const { bytes, sha256 } = printed(text, lost).output
+  return { output: { bytes, sha256, head: '', tail: '', ...(lost > 0 && { lost }) } }
+}
+
+/** Decodes a part of a text without the incomplete characters at its ends. */
+const textOf = (bytes: Buffer): string => bytes.toString().replace(/^\uFFFD+|\uFFFD+$/g, '')

@@ -1,0 +1,66 @@
+import { setMaxListeners } from 'node:events'
+import type { RunIdentity } from '../../../workflows/contract/ports.ts'
+import type { ActionContext } from '../action/action.ts'
+import type { Environment } from '../action/environment.ts'
+import {
+  type ChangeRecord,
+  changeRecord,
+  previewCluster,
+  previewElsewhere,
+  previewFiles,
+  previewHost,
+  previewHttp,
+  previewProgram,
+} from '../action/preview-context.ts'
+import { atAddress } from '../../host/ssh/hosts.ts'
+import { bringingPrograms } from '../../etcd/upgrade/pod-programs.ts'
+import { clusterNamed, etcdClusterNamed } from '../../common/look-up.ts'
+import { runProgram } from '../../common/run-program.ts'
+import { kindOf } from './kind-of.ts'
+
+export interface Reading {
+  readonly run: RunIdentity
+  readonly step?: string
+  readonly quorum?: 'kept' | 'lost'
+  readonly timeoutMs?: number
+  /** Notes the changes that would have been made. */
+  readonly record?: ChangeRecord
+}
+
+/**
+ * Returns a context in which an action can only read. A change is noted and ends the action. Only the programs that it
+ * reads with may be brought to the work directory of a host.
+ */
+export async function readingContext(
+  environment: Environment,
+  { run, step = '', quorum = 'kept', timeoutMs = 15_000, record = changeRecord() }: Reading,
+  signal: AbortSignal,
+): Promise<ActionContext> {
+  // Every call to a host or a member adds a listener.
+  setMaxListeners(0, signal)
+  const inventory = await environment.inventory()
+  const hostsAt = (name: string, at?: string) =>
+    environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
+  const context: ActionContext = {
+    run,
+    step,
+    quorum,
+    timeoutMs,
+    inventory,
+    signal,
+    progress: () => undefined,
+    program: (program) => (program.reads ? runProgram(program, signal) : previewProgram(program, record)),
+    elsewhere: async (call) => previewElsewhere(call, record),
+    http: (asked) => (asked.reads ? environment.http(asked, signal) : previewHttp(asked, record)),
+    files: previewFiles(record),
+    host: (name, at) =>
+      previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record),
+    cluster: (name) => previewCluster(environment.etcd.cluster(etcdClusterNamed(inventory, name)), record),
+    members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
+  }
+  const withPrograms = bringingPrograms({
+    ...context,
+    host: (name, at) => hostsAt(name, at).host(name, { signal }),
+  })
+  return context
+}

@@ -1,0 +1,146 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { EventData, EventName, NewEvent } from '../../../audit/record/event.ts'
+import type { ActionRequest } from '../../../workflows/contract/ports.ts'
+import type { Action } from '../action/action.ts'
+import type { Environment } from '../action/environment.ts'
+import { RecordError } from '../action/record-error.ts'
+import { turns } from '../../common/turns.ts'
+
+/** The attempt that the events belong to. */
+export interface Recorded {
+  readonly action: Pick<Action, 'name' | 'effect'>
+  readonly request: Pick<ActionRequest, 'run' | 'step' | 'summary'>
+  readonly environment: Pick<Environment, 'record' | 'recordWaitMs'>
+  readonly attempt: { readonly id: string; readonly number: number; readonly signal: AbortSignal }
+}
+
+/** Records what one attempt at an action does. */
+export interface Recorder {
+  /** Returns a function that makes the events about one thing, such as a command. Their IDs share the next number. */
+  entries(): MakeEntry
+  /**
+   * Records something before it is done. Resolves once the event and all earlier ones are durable. If that fails, this
+   * call and all later ones throw, and the attempt must stop. `effect` means that the caller makes a change next.
+   */
+  intent(entry: Entry, effect?: 'effect'): Promise<void>
+  /** Records an outcome. If that fails, keeps it for the next write. Never throws. */
+  outcome(entry: Entry): Promise<void>
+  /** Records what changed nothing. It goes with the next write, or after a second, because each write waits for a disk. */
+  later(entry: Entry): Promise<void>
+  /** Records the end of the attempt, with retries. Returns the error if that fails. */
+  last(entries: readonly Entry[]): Promise<unknown>
+  /** Notes a change that has no event. */
+  touch(): void
+  /** The error after which the attempt must stop. */
+  readonly stopped: RecordError | undefined
+  /** Aborts when `stopped` is set. */
+  readonly signal: AbortSignal
+}
+
+export type MakeEntry = <Name extends EventName>(
+  name: Name,
+  data: EventData[Name],
+  more?: { readonly host?: string; readonly blobs?: readonly Uint8Array[] },
+) => Entry
+
+export interface Entry {
+  readonly event: NewEvent
+  /** The contents of the digests in the event. */
+  readonly blobs: readonly Uint8Array[]
+}
+
+export function recorder({ action, request, environment, attempt }: Recorded): Recorder {
+  const { record, recordWaitMs = defaultWaitMs } = environment
+  const { run, step, summary } = request
+  const stop = new AbortController()
+  const pending: Entry[] = []
+  let count = 0
+  // In a repeated attempt, the worker that died may have made changes.
+  let touched = attempt.number > 1 && action.effect !== 'read'
+  let stopped: RecordError | undefined
+  let timer: NodeJS.Timeout | undefined
+  const inTurn = turns()
+
+  const write = async (more: readonly Entry[]): Promise<void> => {
+    clearTimeout(timer)
+    timer = undefined
+    const entries = [...pending, ...more]
+    if (entries.length === 0) return
+    for (const { blobs } of entries) for (const blob of blobs) await record.putBlob(blob)
+    await record.append(entries.map(({ event }) => event))
+    pending.length = 0
+  }
+  const writeWithRetries = async (more: readonly Entry[]): Promise<void> => {
+    const endMs = performance.now() + (attempt.signal.aborted ? 0 : recordWaitMs)
+    for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
+      try {
+        return await write(more)
+      } catch (error) {
+        if (performance.now() + pauseMs > endMs) throw error
+        await sleep(pauseMs)
+      }
+    }
+  }
+  return {
+    entries: () => {
+      const number = ++count
+      return (name, data, { host, blobs = [] } = {}) => ({
+        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the signature ties the data to the name
+        event: {
+          run: run.key,
+          workflow: run.id,
+          id: `${step}/${attempt.id}.${attempt.number}/${number}/${name}`,
+          at: new Date().toISOString(),
+          name,
+          step,
+          action: action.name,
+          attempt: attempt.number,
+          ...(host !== undefined && { host }),
+          ...(summary !== undefined && name.startsWith('action.') && { summary }),
+          data,
+        } as unknown as NewEvent,
+        blobs,
+      })
+    },
+    intent: (entry, effect) =>
+      inTurn(async () => {
+        if (stopped) throw stopped
+        try {
+          await (touched ? writeWithRetries([entry]) : write([entry]))
+        } catch (error) {
+          stopped = new RecordError(error, touched)
+          stop.abort(stopped)
+          throw stopped
+        }
+        if (effect) touched = true
+      }),
+    outcome: (entry) =>
+      inTurn(async () => {
+        await write([entry]).catch(() => pending.push(entry))
+      }),
+    later: (entry) =>
+      inTurn(async () => {
+        pending.push(entry)
+        timer ??= setTimeout(() => void inTurn(() => write([]).catch(() => undefined)), laterMs).unref()
+      }),
+    last: (entries) =>
+      inTurn(async () => {
+        try {
+          await (stopped ? write(entries) : writeWithRetries(entries))
+          return undefined
+        } catch (error) {
+          return error
+        }
+      }),
+    touch: () => {
+      touched = true
+    },
+    get stopped() {
+      return stopped
+    },
+    signal: stop.signal,
+  }
+}
+
+const defaultWaitMs = 10_000
+const laterMs = 1000

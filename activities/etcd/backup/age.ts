@@ -1,0 +1,93 @@
+import { Readable } from 'node:stream'
+import { ReadableStream } from 'node:stream/web'
+import { Decrypter, Encrypter } from 'age-encryption'
+import { readText } from '../../common/text-file.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
+import { secrets } from '../../common/redact/secrets.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+
+/** Encrypts or decrypts a stream on its way through the worker. */
+export type Transform = (read: Readable) => Readable
+
+/**
+ * Encrypts to age recipients (`age1…`) in the format of `age` (https://age-encryption.org/v1). Throws `RefusedError` for
+ * an invalid recipient.
+ */
+export function encryptedTo(recipients: readonly string[]): Transform {
+  const encrypter = new Encrypter()
+  for (const recipient of recipients) {
+    try {
+      encrypter.addRecipient(recipient)
+    } catch (cause) {
+      throw new RefusedError(`"${recipient}" is not an age recipient: it must begin with age1.`, {
+        cause,
+        precondition: 'recipients-valid',
+      })
+    }
+  }
+  return (read) => piped(read, (stream) => encrypter.encrypt(stream))
+}
+
+/**
+ * Decrypts with the identities in a file of `age-keygen`, which has one `AGE-SECRET-KEY-1…` a line. The identities never
+ * leave the worker. Throws `RefusedError` if the file has no identity.
+ */
+export async function decryptedWith(identityFile: string): Promise<Transform> {
+  const text = await readText(identityFile).catch((error: NodeJS.ErrnoException) => {
+    throw new RefusedError(
+      `The age identity ${identityFile} cannot be read: ${error.code ?? error.message}.`,
+      { precondition: 'snapshot-decryptable' },
+    )
+  })
+  secrets.addLines('age identity', text)
+  const identities = text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !line.startsWith('#'))
+  const decrypter = new Decrypter()
+  try {
+    for (const identity of identities) decrypter.addIdentity(identity)
+  } catch (cause) {
+    // The library's message may contain the key.
+    throw new RefusedError(`${identityFile} has a line that is not an age identity.`, {
+      cause: nameOf(cause),
+      precondition: 'snapshot-decryptable',
+    })
+  }
+  if (identities.length === 0)
+    throw new RefusedError(`${identityFile} has no age identity.`, { precondition: 'snapshot-decryptable' })
+  return (read) =>
+    piped(
+      read,
+      (stream) => decrypter.decrypt(stream),
+      (cause) =>
+        new ActionError(`The backup cannot be decrypted with ${identityFile}: ${messageOf(cause)}.`, {
+          cause,
+        }),
+    )
+}
+
+type Ciphering = (stream: ReadableStream<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>
+
+function piped(
+  read: Readable,
+  cipher: Ciphering,
+  explain: (cause: unknown) => unknown = (cause) => cause,
+): Readable {
+  const ciphered = async function* () {
+    try {
+      yield* await cipher(ReadableStream.from(bytesOf(read)))
+    } catch (cause) {
+      throw cause instanceof ActionError ? cause : explain(cause)
+    }
+  }
+  return Readable.from(ciphered(), { objectMode: false })
+}
+
+async function* bytesOf(read: Readable): AsyncGenerator<Uint8Array> {
+  for await (const chunk of read) yield Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))
+}
+
+function nameOf(cause: unknown): string {
+  return cause instanceof Error ? cause.name : 'unknown'
+}

@@ -1,0 +1,235 @@
+import { createHash } from 'node:crypto'
+import { basename } from 'node:path/posix'
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { encryptedTo } from './age.ts'
+import type { Manifest } from './manifest.ts'
+import { loginReadable } from './etcdctl-access.ts'
+import { backupSource, backupStore, canTakeOn, recipientsValid, sourceHosts } from './preconditions.ts'
+import { sendFile } from './send-file.ts'
+import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
+import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
+import { reportedFacts } from './view.ts'
+import { writeManifest } from './write-manifest.ts'
+import { yes } from '../../common/answer.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { hasJob } from '../../host/ssh/has-job.ts'
+import { JobFailed } from '../../host/ssh/job.ts'
+import { inspectWithData } from '../inspect/as-it-is.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
+import { wrongMembers } from '../inspect/judge-data.ts'
+
+export const backup = defineAction({
+  name: 'etcd.backup',
+  title: 'take a verified snapshot',
+  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in the backup directory of the inventory, or else in backups/ in the host's work directory. A backup for another host, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster to back up'),
+    avoid: z
+      .string()
+      .default('')
+      .describe(
+        'A host not to take it from, such as the one to be changed next, unless it has the only member',
+      ),
+    beforeDefragment: z
+      .boolean()
+      .default(false)
+      .describe("Leave room for a defragmentation on the member's disk"),
+  }),
+  output: z.strictObject({
+    host: z.string().describe('Host that has the backup'),
+    path: z.string().describe('Path of the backup on that host'),
+    manifest: z.string().describe('Path of its manifest on that host'),
+    from: z.string().describe('Member that the snapshot was taken from'),
+    clusterId: z.string().describe('ID of the cluster, lower-case hex'),
+    revision: z.int().describe('Revision of the snapshot'),
+    keys: z
+      .int()
+      .describe(
+        'Number of keys at that revision; -1 if they could not be counted, such as after a compaction',
+      ),
+    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+    kvHash: z
+      .string()
+      .describe(
+        'Hash of the keys at that revision, eight hex digits, as etcd.inspect compares it; "" if it was compacted before',
+      ),
+    sizeBytes: z.int().describe('Size of the snapshot'),
+    sha256: z.string().describe('SHA-256 of the snapshot before encryption'),
+    differing: z
+      .array(z.string())
+      .describe('Members whose data differs from most members and from this backup: replace them'),
+    encrypted: z.boolean().describe('The file is encrypted to the recipients of the inventory'),
+    takenAt: z.string().describe('Time of the snapshot in UTC'),
+  }),
+  example: { cluster: 'demo', avoid: 'host-1' },
+  complete: (given) => ({ differing: [], ...given }),
+  timeoutMs: 2 * 60 * 60_000,
+  preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
+  takes: ({ cluster }) => ({ cluster, by: 'backup' }),
+  run: async (asked, context) => {
+    const { cluster: name, avoid } = asked
+    const cluster = clusterNamed(context.inventory, name)
+    const encrypt = encryption(cluster)
+    // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
+    const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
+    const differing = [...wrongMembers(held, seen.quorum)]
+    const sources = await sourcesOf(context, seen, { hosts: sourceHosts(cluster, avoid), differing })
+    const { member, place, staying, taken } = await fromFirstAble(sources, seen, async (source) => {
+      const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
+      if (room.is !== 'yes') return room.why
+      const at = placeFor(context, cluster, source.host)
+      const stays = at.host === source.host && encrypt === undefined
+      const snapshot = await takeSnapshot(context, {
+        cluster,
+        host: source.host,
+        dbSizeBytes: source.dbSizeBytes,
+        prefix: name,
+        tag: tagOf(context),
+        directory: stays ? at.directory : ownDirectory(context.host(source.host)),
+      })
+      return { member: source, place: at, staying: stays, taken: snapshot }
+    })
+    const { backups } = await findBackups(context, name, [place])
+    const file = encrypt ? `${basename(taken.path)}.age` : basename(taken.path)
+    const earlier = backups.find(({ manifest }) => manifest.file === file && manifest.sha256 === taken.sha256)
+    if (earlier?.present) {
+      if (!staying) await forget(context, member.host, taken.path)
+      return { ...placed(earlier.manifest, earlier, `${earlier.path}.json`), differing }
+    }
+    const path = `${place.directory}/${file}`
+    const stored = staying ? taken : await storeAway(context, member.host, taken, { ...place, path }, encrypt)
+    const sequence = 1 + Math.max(0, ...backups.map(({ manifest }) => manifest.sequence))
+    const manifest: Manifest = {
+      quorate: 'backup/1',
+      cluster: name,
+      clusterId: seen.clusterId,
+      member: member.name,
+      memberId: member.id,
+      version: member.version,
+      ...manifestFacts(taken),
+      takenAt: new Date().toISOString(),
+      run: context.run.id,
+      sequence,
+      file,
+      storedBytes: stored.sizeBytes,
+      storedSha256: stored.sha256,
+      recipients: [...(cluster.backup?.recipients ?? [])],
+    }
+    const written = await writeManifest(context, place, manifest)
+    if (!staying) await forget(context, member.host, taken.path)
+    await forgetLeftovers(context, name, Object.values(cluster.members))
+    return { ...placed(manifest, { host: place.host, path }, written), differing }
+  },
+})
+
+function encryption({ backup: store }: Cluster) {
+  return store === undefined || store.recipients.length === 0 ? undefined : encryptedTo(store.recipients)
+}
+
+/**
+ * Returns the healthy voters with the right data: followers before the leader, then by lag and name. A host that already
+ * has the job of an earlier try comes first.
+ */
+async function sourcesOf(
+  context: ActionContext,
+  seen: Inspection,
+  { hosts, differing }: Readonly<Record<'hosts' | 'differing', readonly string[]>>,
+): Promise<readonly MemberView[]> {
+  const able = seen.members
+    .filter(
+      (member) =>
+        member.healthy &&
+        !member.isLearner &&
+        hosts.includes(member.host) &&
+        !differing.includes(member.name),
+    )
+    .toSorted(
+      (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),
+    )
+  const begun = await Promise.all(
+    able.map(({ host }) => attempt(() => hasJob(context.host(host), jobKey(context)))),
+  )
+  const ranks = begun.map((answer) => ('why' in answer ? 2 : answer.value ? 0 : 1))
+  return [0, 1, 2].flatMap((rank) => able.filter((_, at) => ranks[at] === rank))
+}
+
+/**
+ * Takes the snapshot from the first member whose host has the program and the room. `take` may return why it cannot.
+ * Throws `RefusedError` if no host can.
+ */
+async function fromFirstAble<Taken extends object>(
+  sources: readonly MemberView[],
+  seen: Inspection,
+  take: (member: MemberView) => Promise<Taken | string>,
+): Promise<Taken> {
+  const reasons: string[] = []
+  for (const member of sources) {
+    try {
+      const taken = await take(member)
+      if (typeof taken !== 'string') return taken
+      reasons.push(taken)
+    } catch (error) {
+      if (!(error instanceof JobFailed) || error.code !== 80) throw error
+      reasons.push(`On ${member.host}, ${error.said.split('\n').at(-1)}.`)
+    }
+  }
+  const what =
+    sources.length === 0
+      ? 'There is no healthy member to take a backup from'
+      : 'No host of a healthy member can take the backup'
+  throw new RefusedError(`${what}. ${[...reasons, ...seen.problems].join(' ')}`, {
+    precondition: 'backup-source',
+  })
+}
+
+function placeFor(context: ActionContext, { backup: store }: Cluster, member: string): BackupPlace {
+  if (!store) return { host: member, directory: ownDirectory(context.host(member)) }
+  return { host: store.host ?? member, directory: store.directory }
+}
+
+/** Returns a short tag that is the same for every try of this step. */
+function tagOf(context: ActionContext): string {
+  return createHash('sha256').update(jobKey(context)).digest('hex').slice(0, 10)
+}
+
+async function storeAway(
+  context: ActionContext,
+  member: string,
+  taken: TakenSnapshot,
+  to: { readonly host: string; readonly path: string },
+  encrypt: ReturnType<typeof encryption>,
+) {
+  return sendFile({
+    from: { host: context.host(member), path: taken.path },
+    to: { host: context.host(to.host), path: to.path },
+    sha256: taken.sha256,
+    signal: context.signal,
+    ...(encrypt && { through: encrypt }),
+    onProgress: (done) => context.progress({ text: 'storing', done, total: taken.sizeBytes, unit: 'bytes' }),
+  })
+}
+
+/** Removes the unencrypted snapshot from the member's host once the backup is stored elsewhere. */
+async function forget(context: ActionContext, member: string, path: string): Promise<void> {
+  const argv = ['rm', '-f', '--', path]
+  await context.host(member).job(jobKey(context, 'forget'), { argv }, { signal: context.signal })
+}
+
+function manifestFacts(taken: TakenSnapshot) {
+  const { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 } = taken
+  return { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 }
+}
+
+function placed(
+  manifest: Manifest,
+  { host, path }: { readonly host: string; readonly path: string },
+  manifestPath: string,
+) {
+  return { host, path, manifest: manifestPath, ...reportedFacts(manifest) }
+}

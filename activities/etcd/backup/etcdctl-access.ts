@@ -1,0 +1,58 @@
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { readSettings } from '../config/settings-on-host.ts'
+import { passwordOf } from '../client/token.ts'
+import type { Precondition } from '../../engine/action/action.ts'
+import { no, yes } from '../../common/answer.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+
+/** The credentials of etcdctl on a member's own host. */
+export interface EtcdctlAccess {
+  /** The flags that name certificate and key. */
+  readonly flags: readonly string[]
+  /** The result of `loginOf`. */
+  readonly login: string
+}
+
+/**
+ * Returns credentials for etcdctl on a member's host. etcdctl uses the certificate of that etcd, because Quorate puts
+ * no key of its own on a host. The certificate is valid for clients: etcd's HTTP gateway needs that too. Throws
+ * `ActionError` if the configuration does not name certificate and key.
+ */
+export async function etcdctlAccess(
+  host: RemoteHost,
+  cluster: Cluster,
+  layout: EtcdLayout,
+): Promise<EtcdctlAccess> {
+  const flags = layout.scheme === 'https' ? await certificateFlags(host, layout) : []
+  return { login: await loginOf(cluster), flags }
+}
+
+/** Returns `USER:PASSWORD`, which etcdctl gets by stdin and never as an argument; "" without access control. */
+export async function loginOf({ name, auth }: Cluster): Promise<string> {
+  return auth ? `${auth.user}:${await passwordOf(name, auth)}` : ''
+}
+
+export const loginReadable: Precondition<{ readonly cluster: string }> = {
+  name: 'login-readable',
+  requires: 'The password that the inventory names can be read.',
+  inputs: ['cluster'],
+  check: async ({ cluster }, { inventory }) => {
+    const read = await attempt(() => loginOf(clusterNamed(inventory, cluster)))
+    return 'why' in read ? no(read.why) : yes
+  },
+}
+
+async function certificateFlags(host: RemoteHost, layout: EtcdLayout): Promise<readonly string[]> {
+  const settings = await readSettings(host, layout)
+  const ca = settings?.get('trusted-ca-file')
+  const cert = settings?.get('client-cert-file') ?? settings?.get('cert-file')
+  const key = settings?.get('client-key-file') ?? settings?.get('key-file')
+  if (!ca || !cert || !key) {
+    throw new ActionError(
+      `${layout.config.path} on ${host.name} does not set trusted-ca-file, cert-file and key-file, so etcdctl cannot use TLS there. Add the missing settings.`,
+    )
+  }
+  return [`--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`]
+}

@@ -1,0 +1,25 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { backupViews, backupView } from './view.ts'
+
+export const backupList = defineAction({
+  name: 'backup.list',
+  title: 'list the backups',
+  doc: "Lists the backups of a cluster, newest first. Looks in the backup directory of the inventory and in the work directories of the cluster's hosts. Reads the newest backups in full and compares them with their manifests. Within one cluster ID, the backup with the higher revision is the newer one.",
+  effect: 'read',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    verify: z.int().min(0).default(3).describe('Number of the newest backups to read in full'),
+  }),
+  output: z.strictObject({
+    backups: z.array(backupView).describe('Backups, newest first'),
+    newest: backupView.describe('The newest sound backup; its path is "" if there is none'),
+    unknown: z.array(z.string()).describe('Directories that could not be read, with the reason'),
+  }),
+  example: { cluster: 'demo', verify: 1 },
+  timeoutMs: 30 * 60_000,
+  run: async ({ cluster, verify }, context) =>
+    backupViews(context, clusterNamed(context.inventory, cluster), verify),
+})

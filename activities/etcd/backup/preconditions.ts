@@ -1,0 +1,126 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt } from '../../common/failure.ts'
+import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'
+import type { MemberStatus } from '../client/answers.ts'
+import { hasRoom, type Need } from '../../host/inspect/room.ts'
+import { hasJob } from '../../host/ssh/has-job.ts'
+import { encryptedTo } from './age.ts'
+import { ownDirectory } from './store.ts'
+
+interface OfCluster {
+  readonly cluster: string
+}
+
+export const recipientsValid: Precondition<OfCluster> = {
+  name: 'recipients-valid',
+  requires: 'The recipients of backups in the inventory are age recipients.',
+  inputs: ['cluster'],
+  check: async ({ cluster }, { inventory }) => {
+    const recipients = clusterNamed(inventory, cluster).backup?.recipients ?? []
+    const made = await attempt(async () => encryptedTo(recipients))
+    return 'why' in made ? no(made.why) : yes
+  },
+}
+
+/** Actions after which other members may run, or on other hosts. */
+const startingActions = ['service.start', 'service.startTogether', 'service.join', 'etcd.bootstrap.start']
+
+interface Backing extends OfCluster {
+  readonly avoid: string
+  readonly beforeDefragment: boolean
+}
+
+/** Returns the hosts from which a backup may be taken. The host of an only member cannot be avoided. */
+export function sourceHosts({ members }: Cluster, avoid: string): readonly string[] {
+  const hosts = Object.values(members)
+  return hosts.length === 1 ? hosts : hosts.filter((host) => host !== avoid)
+}
+
+/** Which members are healthy, the action finds out when it chooses one. */
+export const backupSource: Precondition<Backing> = {
+  name: 'backup-source',
+  requires: 'A healthy voter has etcdctl on its host, and a writable directory with room for the snapshot.',
+  inputs: ['cluster', 'avoid', 'beforeDefragment'],
+  establishedBy: startingActions,
+  onAnyHost: true,
+  check: async (asked, context) => {
+    const hosts = sourceHosts(clusterNamed(context.inventory, asked.cluster), asked.avoid)
+    // One host is enough. The next one is asked when one cannot, or has been silent for two seconds.
+    const answers: Promise<Answer>[] = []
+    for (const host of hosts) {
+      const answer = canTakeOn(context, asked, host)
+      answers.push(answer)
+      if ((await Promise.race([answer, sleep(2000, undefined, { ref: false })]))?.is === 'yes') return yes
+    }
+    const all = await Promise.all(answers)
+    return all.some(({ is }) => is === 'yes') ? yes : allOf(all)
+  },
+}
+
+export const backupStore: Precondition<Omit<Backing, 'avoid'>> = {
+  name: 'backup-store-writable',
+  requires: 'The host that the inventory names for backups answers, and has room in a writable directory.',
+  inputs: ['cluster', 'beforeDefragment'],
+  check: async ({ cluster: name, beforeDefragment }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const { host, directory = '' } = cluster.backup ?? {}
+    if (host === undefined) return yes
+    const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
+    // Without a status only the least room is checked. `backupSource` then refuses, unless the run starts members first.
+    const status = await Promise.any(asked).catch(() => undefined)
+    const keepsRoom = beforeDefragment && status !== undefined && memberOn(cluster, host) !== undefined
+    return hasRoom(context.host(host), [
+      { directory, bytes: snapshotBytes(status?.dbSizeBytes ?? 0), what: 'the backup' },
+      ...(keepsRoom ? [defragmentationNeed(layoutOn(cluster, host), status)] : []),
+    ])
+  },
+}
+
+const statusOn = (context: ActionContext, cluster: string, host: string): Promise<MemberStatus> =>
+  context.cluster(cluster).endpoint(host).status({ signal: context.signal })
+
+/**
+ * Returns the room for the copy that a defragmentation writes. It has only what is in use, in pages that are 90 % full, and
+ * grows by 16 MiB. Source: etcd 3.4 to 3.7, `defragdb` in backend.go; bbolt, `DefaultAllocSize`.
+ */
+export const defragmentationBytes = (status: MemberStatus): number =>
+  Math.min(status.dbSizeBytes, Math.ceil(status.dbInUseBytes * 1.2) + 16 * 2 ** 20)
+
+const defragmentationNeed = ({ dataDir }: EtcdLayout, status: MemberStatus): Need => ({
+  directory: dataDir,
+  bytes: defragmentationBytes(status),
+  what: 'the defragmentation afterwards',
+})
+
+/** Returns the space that the snapshot of a database may take while the database grows. */
+export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBytes * 1.1) + 16 * 1024 * 1024
+
+/** Tells whether a snapshot can be taken on a member's host. Never throws because of that host. */
+export async function canTakeOn(context: ActionContext, asked: Backing, name: string): Promise<Answer> {
+  const cluster = clusterNamed(context.inventory, asked.cluster)
+  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+  const { backup: store } = cluster
+  const isStoredHere = store !== undefined && (store.host ?? name) === name
+  const directories = [
+    ...(isStoredHere ? [store.directory] : []),
+    ...(isStoredHere && store.recipients.length === 0 ? [] : [ownDirectory(host)]),
+  ]
+  // A static pod has its programs in its image.
+  const etcdctl = layout.service.manager === 'static-pod' ? '' : `${layout.binDir}/etcdctl`
+  const seen = await attempt(async () => {
+    const status = await statusOn(context, cluster.name, name)
+    const bytes = snapshotBytes(status.dbSizeBytes)
+    const needs = [
+      ...directories.map((directory) => ({ directory, bytes, what: `a snapshot in ${directory}` })),
+      ...(asked.beforeDefragment ? [defragmentationNeed(layout, status)] : []),
+    ]
+    const room = await hasRoom(host, needs, etcdctl)
+    // The snapshot of an earlier try has its room already.
+    return room.is === 'no' && (await hasJob(host, jobKey(context))) ? yes : room
+  })
+  return 'why' in seen ? unknown(seen.why) : seen.value
+}

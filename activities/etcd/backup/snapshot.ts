@@ -1,0 +1,196 @@
+import { Readable } from 'node:stream'
+import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { SshHost } from '../../host/ssh/hosts.ts'
+import { JobFailed } from '../../host/ssh/job.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
+import { withinTime } from '../../common/within-time.ts'
+import { etcdctlAccess } from './etcdctl-access.ts'
+import { snapshotBytes } from './preconditions.ts'
+import { ownDirectory } from './store.ts'
+import { freeFunction, plainName } from '../../host/files/shell-functions.ts'
+import { savingFunctions } from './saving-script.ts'
+import {
+  hex32,
+  keysHash,
+  lineOf,
+  type SnapshotFacts,
+  snapshotFacts,
+  snapshotFunctions,
+} from './snapshot-script.ts'
+
+/** A verified snapshot on the member's own host. */
+export interface TakenSnapshot extends SnapshotFacts {
+  readonly path: string
+  /** Number of keys at its revision; -1 if the revision was compacted before they were counted. */
+  readonly keys: number
+  /** Hash of the keys at its revision, eight hex digits; "" if the revision was compacted before. */
+  readonly kvHash: string
+  readonly compactRevision: number
+}
+
+export interface Taking {
+  readonly cluster: Cluster
+  /** Host of the member. */
+  readonly host: string
+  /** Directory on that host for the snapshot. */
+  readonly directory: string
+  /** Start of the file name. The revision and `tag` follow. */
+  readonly prefix: string
+  readonly tag: string
+  /** Size of the member's database, for the check of free space. */
+  readonly dbSizeBytes: number
+}
+
+/**
+ * Takes a snapshot of a member into a directory of its own host, as a remote job. The file is written under a temporary
+ * name, verified, and renamed to `PREFIX-rREVISION-TAG.db`. A retry finds the file of the first try.
+ */
+export async function takeSnapshot(context: ActionContext, taking: Taking): Promise<TakenSnapshot> {
+  const { cluster, directory, prefix, tag, dbSizeBytes } = taking
+  const host = context.host(taking.host)
+  const layout = layoutOn(cluster, taking.host)
+  const access = await attempt(() => etcdctlAccess(host, cluster, layout))
+  const { flags, login } = 'value' in access ? access.value : { flags: [], login: '' }
+  const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
+  const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
+  const port = [layout.clientAddress ?? layout.address, String(layout.clientPort)]
+  const save = (key: string) =>
+    host.job(
+      key,
+      { argv: ['sh', '-c', script, 'backup', ...words, ...port, ...flags], stdin: `${login}\n` },
+      { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
+    )
+  const saveThroughWorker = async () => {
+    await sendSnapshot(context, taking, `${directory}/${plainName(prefix)}-${plainName(tag)}.received`)
+    return save(jobKey(context, 'received'))
+  }
+  const { stdout } =
+    'why' in access
+      ? await saveThroughWorker()
+      : await save(jobKey(context)).catch((error: unknown) => {
+          if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
+          throw error
+        })
+  const lines = stdout.split('\n').filter(Boolean)
+  const hashed = keysHash.safeParse(JSON.parse(lineOf(lines, 'kvhash') || '[]'))
+  return {
+    ...snapshotFacts(lines, host.name),
+    path: lineOf(lines, 'file'),
+    keys: Number(lineOf(lines, 'count') || -1),
+    ...(hashed.success
+      ? { kvHash: hex32(hashed.data[0].HashKV.hash), compactRevision: hashed.data[0].HashKV.compact_revision }
+      : { kvHash: '', compactRevision: 0 }),
+  }
+}
+
+/** With access control by certificates, a member's own certificate names no user that may take a snapshot. */
+const turnedAway = /auth: |etcdserver: (user name (is empty|not found)|permission denied)/
+
+/** Writes a member's snapshot to a file on its host, with the worker's own access. `script` verifies the file. */
+async function sendSnapshot(
+  context: ActionContext,
+  { cluster, host: name }: Taking,
+  file: string,
+): Promise<void> {
+  const { signal } = context
+  const host = context.host(name)
+  host.refuseTransfer?.(`the snapshot of the member on ${name}`)
+  if (!(host instanceof SshHost))
+    throw new TypeError('Snapshots can only be sent to hosts made by createHosts.')
+  const failures: unknown[] = []
+  const snapshot = context.cluster(cluster.name).endpoint(name).snapshot({ signal })
+  const stdin = Readable.from(snapshot, { objectMode: false }).on('error', (error) => failures.push(error))
+  const receive = 'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1" || { rm -f "$1"; exit 1; }'
+  const { code, stderr } = await host
+    .send(['sh', '-c', receive, 'receive', file], { stdin, signal })
+    .catch((error: unknown) => Promise.reject(failures[0] ?? error))
+  if (failures.length > 0) throw failures[0]
+  if (code !== 0)
+    throw new ActionError(`${file} on ${name} could not be written: ${redactedEnd(stderr, 500)}`)
+}
+
+function reportProgress({ progress }: ActionContext, output: string, total: number): void {
+  const saved = output.split('\n').findLast((line) => line.startsWith('saved '))
+  if (saved !== undefined)
+    progress({ text: 'saving', done: Number(saved.slice('saved '.length)), total, unit: 'bytes' })
+}
+
+/**
+ * Removes the snapshots without a manifest that failed tries left on hosts. No other run can be about to write such a
+ * manifest, because one run at a time works on a cluster. Hosts that do not answer are skipped until the next backup.
+ */
+export async function forgetLeftovers(
+  context: ActionContext,
+  prefix: string,
+  hosts: readonly string[],
+): Promise<void> {
+  await Promise.all(
+    hosts.map(async (name) => {
+      const host = context.host(name)
+      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(prefix)]
+      const removed = withinTime(
+        { ms: 15_000, signal: context.signal },
+        (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
+        () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
+      )
+      await removed.catch(() => undefined)
+    }),
+  )
+}
+
+/** Arguments: directory, prefix. The tag of a step has ten characters. */
+const leftoversScript = String.raw`
+cd -- "$1" 2>/dev/null || exit 0
+for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do
+  [ ! -f "$file" ] || [ -f "$file.json" ] || rm -f -- "$file"
+done
+`
+
+/**
+ * Arguments: directory of etcd's programs, client URL, directory, prefix, tag, KiB that must be free, address and port of
+ * the client URL, flags of etcdctl. Stdin: the login. The lines `count` and `kvhash` are missing if the revision was
+ * compacted before.
+ */
+const script = String.raw`
+bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
+shift 8
+fail() { echo "$1" >&2; exit 85; }
+refuse() { echo "$2" >&2; exit 80; }
+${snapshotFunctions}
+${freeFunction}
+${savingFunctions}
+umask 077
+[ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
+mkdir -p "$dir" && [ -w "$dir" ] || refuse backup-source "$dir cannot be written to"
+file=
+for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
+part=$dir/$prefix-$tag.unverified
+rm -f "$part" "$part.part"
+if [ -f "$dir/$prefix-$tag.received" ]; then
+  trap 'rm -f "$part"' EXIT
+  mv "$dir/$prefix-$tag.received" "$part" || exit 1
+elif [ -z "$file" ]; then
+  free=$(free_kib "$dir")
+  [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
+  save_snapshot "$@" || fail 'etcdctl snapshot save failed'
+fi
+told=$(verify_snapshot "${'$'}{file:-$part}") || exit 85
+revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
+[ -n "$revision" ] || fail 'the snapshot does not say its revision'
+if [ -z "$file" ]; then
+  file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
+  sync "$part" 2>/dev/null || sync
+  mv "$part" "$file" || exit 1
+fi
+printf '%s\nfile %s\n' "$told" "$file"
+# The count ignores the limit. etcdctl 3.4 has no --count-only.
+count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --keys-only --limit=1 --rev="$revision" -w fields 2>/dev/null) &&
+  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p' | tail -n 1)" &
+hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
+wait
+exit 0
+`

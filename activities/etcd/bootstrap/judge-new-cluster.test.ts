@@ -1,0 +1,186 @@
+import { expect, test } from '@jest/globals'
+import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import { type BareHost, judgeNewCluster, type NewCluster, type Seen } from './judge-new-cluster.ts'
+import { type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { isUnused, type StartFacts } from './preconditions.ts'
+
+const layout: EtcdLayout = {
+  ...{
+    scheme: 'http',
+    address: '10.0.0.1',
+    clientPort: 2379,
+    peerPort: 2380,
+    dataDir: '/data',
+    binDir: '/bin',
+  },
+  service: { manager: 'systemd', unit: 'etcd.service' },
+  config: { format: 'environment', path: '/e' },
+}
+const cluster: Cluster = {
+  ...{
+    name: 'demo',
+    members: { m1: 'h1', m2: 'h2', m3: 'h3' },
+    spares: ['h4'],
+    etcd: {},
+    after: noAfterSteps,
+  },
+}
+
+const bare = (over: Partial<Seen> = {}): Seen => ({
+  facts: {
+    system: 'Linux x86_64',
+    etcd: '3.6.16',
+    freeBytes: 1e10,
+    parent: 'writable',
+    workDir: 'writable',
+  },
+  service: 'stopped',
+  ports: ['closed', 'closed'],
+  clock: { ms: 0, withinMs: 5 },
+  staged: false,
+  ...over,
+})
+
+const host = (name: string, over: Partial<Seen> = {}, more: Partial<BareHost> = {}): BareHost => ({
+  host: name,
+  layout,
+  seen: bare(over),
+  ...(name !== 'h4' && { member: `m${name.slice(1)}` }),
+  ...more,
+})
+
+const judged = (hosts: readonly BareHost[], over: Partial<NewCluster> = {}) =>
+  judgeNewCluster({
+    cluster,
+    hosts,
+    version: '',
+    uploadable: false,
+    needsDiscoveryService: false,
+    nowMs: 0,
+    pkiOf: (name: string) => `/pki on ${name}`,
+    ...over,
+  })
+
+/** Judges four hosts. h1 has the given changes, and the others are fine. */
+const withFirst = (over: Partial<Seen>) => judged([host('h1', over), host('h2'), host('h3'), host('h4')])
+
+test('empty hosts can have a new cluster, even with an empty data directory', () => {
+  expect(withFirst({ inPlace: { path: '/data', log: '/log', open: 'no', empty: true } })).toEqual([])
+})
+
+test('a missing systemd unit is no problem', () => {
+  expect(withFirst({ service: 'absent' })).toEqual([])
+})
+
+test.each<[string, readonly string[], RegExp]>([
+  [
+    'data of a member',
+    withFirst({
+      inPlace: {
+        path: '/data',
+        log: '/log',
+        open: 'no',
+        empty: false,
+        identity: { memberId: 'aa', clusterId: 'cc' },
+      },
+    }),
+    /h1 has data of member aa of cluster cc in \/data/,
+  ],
+  [
+    'data on a spare',
+    judged([host('h1'), host('h4', { inPlace: { path: '/data', log: '/log', open: 'no', empty: false } })]),
+    /h4 has something in \/data/,
+  ],
+  [
+    'a member that answers',
+    withFirst({ answers: { memberId: 'aa', clusterId: 'cc' }, ports: ['open', 'open'] }),
+    /aa of cluster cc answers on h1/,
+  ],
+  ['etcd that runs', withFirst({ service: 'running' }), /etcd runs on h1 already/],
+  [
+    'a service manager that does not say',
+    withFirst({ service: { unknown: 'h1 says nonsense.' } }),
+    /h1 says nonsense/,
+  ],
+  ['ports that are taken', withFirst({ ports: ['open', 'open'] }), /listens on port 2379 and 2380 of h1/],
+  [
+    'nothing to try ports with',
+    withFirst({ ports: ['unknown', 'unknown'] }),
+    /no program to check a port with/,
+  ],
+  [
+    'a clock that is ahead',
+    withFirst({ clock: { ms: 2000, withinMs: 5 } }),
+    /clock of h1 is 2000 ms ahead of that of h\d/,
+  ],
+  ['little room', withFirst({ facts: { ...bare().facts, freeBytes: 1024 * 1024 } }), /h1 has 1 MiB free/],
+  [
+    'no right to write',
+    withFirst({ facts: { ...bare().facts, parent: 'readOnly' } }),
+    /may not write to the parent directory of \/data on h1/,
+  ],
+  [
+    'no etcd',
+    withFirst({ facts: { system: 'x', freeBytes: 1e10, parent: 'writable', workDir: 'writable' } }),
+    /h1 has no etcd in \/bin: install it, or give a version/,
+  ],
+  [
+    'another version',
+    withFirst({ facts: { ...bare().facts, etcd: '3.7.3' } }),
+    /different versions of etcd \(h1 3\.7\.3, h2 3\.6\.16/,
+  ],
+  [
+    'a host that cannot be reached',
+    judged([{ host: 'h1', layout, member: 'm1', unreachable: 'No route.' }, host('h2')]),
+    /h1 could not be checked.*No route\.$/,
+  ],
+  [
+    'a spare that cannot be reached',
+    judged([host('h1'), { host: 'h4', layout, unreachable: 'No route.' }]),
+    /h4 could not be checked.*take it out of the spares/,
+  ],
+  [
+    'certificates that are missing',
+    withFirst({ pki: { missing: ['ca.crt'], texts: {} } }),
+    /\/pki on h1 lacks ca\.crt/,
+  ],
+  [
+    'a user in a cluster that has none yet',
+    judged([host('h1')], { cluster: { ...cluster, auth: { user: 'root', password: 'env:X' } } }),
+    /A new cluster has no users yet/,
+  ],
+  [
+    'a version that is nowhere',
+    judged([host('h1', {}, { layout: { ...layout, versionsDir: '/v' } })], { version: '3.6.1' }),
+    /h1 has no etcd 3\.6\.1, and the inventory has no `binaries` for demo/,
+  ],
+  [
+    'versions that have no place',
+    judged([host('h1')], { version: '3.6.1', uploadable: true }),
+    /has no versionsDir for h1/,
+  ],
+  [
+    'a discovery service that etcd does not know',
+    judged([host('h1', { facts: { ...bare().facts, etcd: '3.5.35' } })], { needsDiscoveryService: true }),
+    /etcd 3\.5\.35 has no discovery by the v3 API/,
+  ],
+])('reports %s', (_what, problems, message) => {
+  expect(problems).toEqual([expect.stringMatching(message)])
+})
+
+test('a version that is staged or can be uploaded is no problem', () => {
+  const at = { layout: { ...layout, versionsDir: '/v' } }
+  expect(judged([host('h1', { staged: true }, at)], { version: '3.6.1' })).toEqual([])
+  expect(judged([host('h1', {}, at)], { version: '3.6.1', uploadable: true })).toEqual([])
+})
+
+test.each<[string, Partial<StartFacts>, Answer['is']]>([
+  ['nothing is there', {}, 'yes'],
+  ['this run began there', { begun: true, hasData: yes, answersAs: 'aa' }, 'yes'],
+  ['there is data', { hasData: yes }, 'no'],
+  ['a member answers', { answersAs: 'aa' }, 'no'],
+  ['the host cannot be read', { hasData: unknown('no route') }, 'unknown'],
+  ['it cannot be read after this run began there', { begun: true, hasData: unknown('no route') }, 'unknown'],
+])('the start, if %s', (_what, over, is) => {
+  expect(isUnused({ host: 'h1', hasData: no(''), begun: false, ...over })).toMatchObject({ is })
+})

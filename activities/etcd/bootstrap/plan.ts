@@ -1,0 +1,114 @@
+import { type Cluster, clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { initialClusterText } from '../config/member-settings.ts'
+
+/** The way in which the members of a new cluster find each other. */
+export type Discovery =
+  | { readonly kind: 'static' }
+  /** SRV records of a domain. `name` is their suffix (`--discovery-srv-name`), or "". */
+  | { readonly kind: 'dns'; readonly domain: string; readonly name: string }
+  /** Another etcd as discovery service. The token is only used once. */
+  | { readonly kind: 'service'; readonly registry: Cluster; readonly token: string }
+
+export interface Plan {
+  readonly cluster: Cluster
+  readonly discovery: Discovery
+  /** Directory with the certificates, as etcd sees it. Ignored without TLS. */
+  readonly pki: string
+  /** More settings by flag. */
+  readonly more: Readonly<Record<string, string>>
+}
+
+/** Returns the value for `--initial-cluster`. */
+export function initialClusterOf(cluster: Cluster): string {
+  const seats = Object.entries(cluster.members)
+  return initialClusterText(
+    Object.fromEntries(seats.map(([member, host]) => [member, peerUrl(layoutOn(cluster, host))])),
+  )
+}
+
+/**
+ * Returns the settings for a member's first start, without its name, its URLs and the token; "" removes a setting. Pure.
+ * Source: etcd's configuration flags and its clustering guide. The discovery service has the flags of etcd 3.6 and later.
+ */
+export function firstSettings({ discovery, pki, more, cluster }: Plan, host: string) {
+  const { scheme } = layoutOn(cluster, host)
+  return { ...tlsSettings(scheme, pki), ...discoverySettings(discovery, pki), ...more }
+}
+
+/** Returns the settings for all later starts. They remove the discovery, which a member with data does not need. Pure. */
+export function laterSettings(plan: Plan, host: string): Readonly<Record<string, string>> {
+  const first = Object.keys(firstSettings(plan, host)).filter((flag) => flag.startsWith('discovery'))
+  const { scheme } = layoutOn(plan.cluster, host)
+  return {
+    ...tlsSettings(scheme, plan.pki),
+    ...plan.more,
+    ...Object.fromEntries(first.map((flag) => [flag, ''])),
+  }
+}
+
+/** The names of the files in a directory of certificates. */
+export const pkiFiles = ['ca.crt', 'server.crt', 'server.key', 'peer.crt', 'peer.key'] as const
+export type PkiFile = (typeof pkiFiles)[number]
+
+/** Returns the settings that make a member use the certificates in a directory. */
+export function tlsSettings(scheme: EtcdLayout['scheme'], pki: string): Readonly<Record<string, string>> {
+  if (scheme === 'http') return {}
+  return {
+    'cert-file': `${pki}/server.crt`,
+    'key-file': `${pki}/server.key`,
+    'trusted-ca-file': `${pki}/ca.crt`,
+    'client-cert-auth': 'true',
+    'peer-cert-file': `${pki}/peer.crt`,
+    'peer-key-file': `${pki}/peer.key`,
+    'peer-trusted-ca-file': `${pki}/ca.crt`,
+    'peer-client-cert-auth': 'true',
+  }
+}
+
+function discoverySettings(discovery: Discovery, pki: string): Readonly<Record<string, string>> {
+  switch (discovery.kind) {
+    case 'static':
+      return {}
+    case 'dns':
+      return {
+        'initial-cluster': '',
+        'discovery-srv': discovery.domain,
+        ...(discovery.name !== '' && { 'discovery-srv-name': discovery.name }),
+      }
+    case 'service':
+      return { 'initial-cluster': '', ...registrySettings(discovery, pki) }
+  }
+}
+
+function registrySettings(
+  { registry, token }: Extract<Discovery, { kind: 'service' }>,
+  pki: string,
+): Readonly<Record<string, string>> {
+  const layouts = Object.values(registry.members).map((host) => layoutOn(registry, host))
+  const secure = layouts.some(({ scheme }) => scheme === 'https')
+  return {
+    'discovery-endpoints': layouts.map(clientUrl).join(','),
+    'discovery-token': token,
+    ...(secure && {
+      'discovery-insecure-transport': 'false',
+      'discovery-cacert': `${pki}/ca.crt`,
+      'discovery-cert': `${pki}/peer.crt`,
+      'discovery-key': `${pki}/peer.key`,
+    }),
+  }
+}
+
+/** Parses `flag=value` texts. `wrong` has the texts that are not settings. */
+export function settingsFrom(texts: readonly string[]): {
+  readonly settings: Readonly<Record<string, string>>
+  readonly wrong: readonly string[]
+} {
+  const pairs = texts.map((text) => ({ text, found: /^(?:--)?([a-z][a-z0-9-]*)=(.*)$/s.exec(text) }))
+  return {
+    settings: Object.fromEntries(
+      pairs.flatMap(({ found }) => (found ? [[found[1] ?? '', found[2] ?? '']] : [])),
+    ),
+    wrong: pairs.flatMap(({ text, found }) => (found ? [] : [text])),
+  }
+}

@@ -1,0 +1,175 @@
+import { createHash } from 'node:crypto'
+import { readFile, stat } from 'node:fs/promises'
+import { dirname } from 'node:path/posix'
+import { z } from 'zod'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { uploadFile } from '../upgrade/upload.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { forgetJob } from '../../host/ssh/forget-job.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { hasUnit } from './check.ts'
+import { onEveryHost } from '../../common/on-every-host.ts'
+import { prepareFunction } from '../host/scripts.ts'
+import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
+import { noClusterYet, onMemberHosts } from './preconditions.ts'
+import { localPki } from './pki.ts'
+import { pkiFiles } from './plan.ts'
+
+export const bootstrapPrepare = defineAction({
+  name: 'etcd.bootstrap.prepare',
+  title: 'prepare the hosts for a new cluster',
+  doc: "Creates what etcd needs for its first start on every member's host: the user, an empty data directory with mode 0700, the parent directory of a separate log, the directory of the configuration, and binDir as a link to the version's directory. Uploads the certificates if `pkiFrom` is given; only etcd's user can read the keys. Does not change what exists already. Keeps a copy of each certificate file that it replaces.",
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster to create'),
+    version: z.string().default('').describe('The version that a missing binDir will link to'),
+    user: z
+      .string()
+      .default('')
+      .describe(
+        'The user that etcd runs as. Default: the user of an existing systemd unit, else "etcd"; without systemd, "etcd" only if that user exists',
+      ),
+    pki: z.string().default('/etc/etcd/pki').describe('Directory for the certificates on every host'),
+    pkiFrom: z
+      .string()
+      .default('')
+      .describe(
+        'Directory on the worker\'s machine to upload the certificates from; "" if they exist already',
+      ),
+  }),
+  output: z.strictObject({
+    users: z
+      .record(z.string(), z.string())
+      .describe('The user that etcd will run as, by host; "" for the user who starts it'),
+  }),
+  example: { cluster: 'demo' },
+  timeoutMs: 300_000,
+  preconditions: [
+    noClusterYet,
+    onMemberHosts(
+      {
+        name: 'places-writable',
+        requires: 'The directories for the data and the configuration can be written.',
+      },
+      ({ cluster, host }, context) => {
+        const { dataDir, config } = layoutOn(clusterNamed(context.inventory, cluster), host)
+        return checkHostNeeds(context.host(host), { writable: [dataDir, dirname(config.path)] })
+      },
+    ),
+  ],
+  run: async ({ cluster: name, version, user, pki, pkiFrom }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const users = await onEveryHost(cluster, async (host) => {
+      const layout = layoutOn(cluster, host)
+      const wanted = user || (await customaryUser(context.host(host), layout))
+      const versioned =
+        version === '' || layout.versionsDir === undefined ? '' : `${layout.versionsDir}/${version}`
+      const { dataDir, walDir = '', config, binDir } = layout
+      const words = [wanted, dataDir, dirname(config.path), binDir, versioned, walDir]
+      const argv = ['sh', '-c', prepareScript, 'prepare', ...words]
+      const { stdout } = await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
+      const owner = stdout.trim().split('\n').at(-1) ?? ''
+      if (pkiFrom !== '') await uploadPki({ context, host, owner, pki, pkiFrom })
+      return [host, owner] as const
+    })
+    return { users: Object.fromEntries(users) }
+  },
+})
+
+/**
+ * Returns the default user for etcd. Under systemd that is the user of an existing unit (root if it names none), else
+ * `etcd`. Without systemd it is "?", which lets `prepareScript` choose.
+ */
+async function customaryUser(host: RemoteHost, { service }: EtcdLayout): Promise<string> {
+  if (service.manager !== 'systemd') return '?'
+  if (!(await hasUnit(host, service.unit))) return 'etcd'
+  const argv = ['systemctl', 'show', '--property=User', '--', service.unit]
+  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
+  return stdout.trim().replace(/^User=/, '') || 'root'
+}
+
+interface PkiUpload {
+  readonly context: ActionContext
+  readonly host: string
+  readonly owner: string
+  readonly pki: string
+  readonly pkiFrom: string
+}
+
+async function uploadPki({ context, host, owner, pki, pkiFrom }: PkiUpload): Promise<void> {
+  const { of, shared } = localPki(context.inventory, pkiFrom, host)
+  const staging = `${pki}.quorate-${context.run.key}`
+  for (const name of pkiFiles) {
+    const own = await stat(of(name)).catch(() => undefined)
+    const from = own === undefined && name === 'ca.crt' ? shared : of(name)
+    const sha256 = createHash('sha256')
+      .update(await readFile(from))
+      .digest('hex')
+    const mode = name.endsWith('.key') ? '0600' : '0644'
+    await uploadFile(context.host(host), {
+      from,
+      to: `${staging}/${name}`,
+      sha256,
+      mode,
+      signal: context.signal,
+    })
+  }
+  const argv = ['sh', '-c', placePkiScript, 'pki', staging, pki, owner, context.run.key, ...pkiFiles]
+  const key = jobKey(context, 'pki')
+  await context.host(host).job(key, { argv }, { signal: context.signal })
+  // A retry for another host uploads the files again, and then has to put them in place again.
+  await forgetJob(context.host(host), key)
+}
+
+/**
+ * Arguments: user ("?" for `etcd` if that user exists), data directory, directory of the configuration, binDir, the
+ * version's directory or "", the directory of a separate log or "". etcd creates the log directory itself, and needs a
+ * writable parent directory for that (source: `Create` in etcd's wal package, 3.4 to 3.7). The last line of the output is
+ * the user, or "" if none was chosen.
+ */
+const prepareScript = String.raw`${prepareFunction}
+refuse() { echo "$2" >&2; exit 80; }
+user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6
+root=no; [ "$(id -u)" -ne 0 ] || root=yes
+if [ "$user" = '?' ]; then user=; id etcd >/dev/null 2>&1 && user=etcd; fi
+[ "$root" = yes ] || user=
+if [ -n "$user" ] && ! id "$user" >/dev/null 2>&1; then
+  if command -v useradd >/dev/null 2>&1; then
+    useradd --system --user-group --no-create-home --home-dir "$data" --shell /usr/sbin/nologin "$user" >&2 || exit 1
+  else
+    adduser -S -D -H -h "$data" -s /sbin/nologin "$user" >&2 || exit 1
+  fi
+fi
+mkdir -p "$(dirname "$data")" "$config" || exit 1
+! holds_data "$data" || refuse no-cluster-yet "$data is not empty"
+owner=; [ -z "$user" ] || owner=$user:$(id -gn "$user")
+prepare_directory "$data" "$owner" || exit 1
+[ -z "$logs" ] || logs=$(dirname "$logs")
+if [ -n "$logs" ] && [ ! -d "$logs" ]; then
+  mkdir -p "$logs" || exit 1
+  [ -z "$owner" ] || chown "$owner" "$logs" || exit 1
+fi
+if [ -n "$version" ] && [ ! -e "$bin" ] && [ ! -L "$bin" ]; then
+  mkdir -p "$(dirname "$bin")" && ln -s "$version" "$bin" || exit 1
+fi
+echo "$user"
+`
+
+/** Arguments: directory with the uploaded files, final directory, owner, run, file names. */
+const placePkiScript = String.raw`
+from=$1; to=$2; owner=$3; run=$4; shift 4
+mkdir -p "$to" && chmod 0755 "$to" || exit 1
+for name; do
+  [ -e "$from/$name" ] || continue
+  if [ -e "$to/$name" ] && ! cmp -s "$from/$name" "$to/$name"; then
+    cp -p "$to/$name" "$to/$name.quorate-$run" || exit 1
+  fi
+  [ -z "$owner" ] || chown "$owner" "$from/$name" || exit 1
+  mv "$from/$name" "$to/$name" || exit 1
+done
+rmdir "$from" 2>/dev/null
+exit 0
+`

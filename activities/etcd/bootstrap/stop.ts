@@ -1,0 +1,69 @@
+import { z } from 'zod'
+import { memberStopped } from '../../../dsl/inventory/cluster-model.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { setAsideWords } from '../../host/files/names.ts'
+import { setAsideScript } from '../host/scripts.ts'
+import { ActionError } from '../../common/failure.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { serviceManager } from '../managers/manager.ts'
+import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import { movable } from '../data/preconditions.ts'
+import { entryFunctions } from '../../host/inspect/place-functions.ts'
+import { begunHosts, begunMark } from './begun.ts'
+import { neverWritten, onMemberHosts, serviceManagersRight } from './preconditions.ts'
+
+export const bootstrapStop = defineAction({
+  name: 'etcd.bootstrap.stop',
+  title: 'take a new cluster back',
+  doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and sets their data directories aside. Does not touch other hosts.',
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({ cluster: z.string().describe('The cluster that this run began to create') }),
+  output: z.strictObject({
+    setAside: z.record(z.string(), z.string()).describe('New paths of the data directories, by host'),
+  }),
+  example: { cluster: 'demo' },
+  timeoutMs: 240_000,
+  preconditions: [
+    neverWritten,
+    serviceManagersRight,
+    onMemberHosts({ name: movable.name, requires: movable.requires }, movable.check),
+  ],
+  foresees: (_asked, model) => model.members.reduce((next, { host }) => memberStopped(next, host), model),
+  run: async ({ cluster: name }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const hosts = await begunHosts(cluster, context)
+    const paths = await waitForAll(
+      hosts.map(async (host) => [host, await takeBack(cluster, host, context)] as const),
+    )
+    return { setAside: Object.fromEntries(paths) }
+  },
+})
+
+async function takeBack(cluster: Cluster, name: string, context: ActionContext): Promise<string> {
+  const host = context.host(name)
+  const layout = layoutOn(cluster, name)
+  const { stop, disable } = serviceManager(layout.service)
+  const signal = { signal: context.signal }
+  await host.job(jobKey(context, 'stop'), { argv: stop }, signal)
+  const running = whyNotStopped(await serviceFacts(host, layout))
+  if (running !== '')
+    throw new ActionError(
+      `etcd on ${name} was stopped, but ${running}. Find out what runs there and stop it, then retry.`,
+    )
+  await host.job(jobKey(context, 'fence'), { argv: disable }, signal)
+  const words = [begunMark(host, cluster.name, context), ...setAsideWords(layout, context.run, '')]
+  const argv = ['sh', '-c', asideScript, 'aside', setAsideScript, ...words]
+  const { stdout } = await host.job(jobKey(context, 'aside'), { argv }, signal)
+  return stdout.trim()
+}
+
+/** Arguments: `setAsideScript`, the file of `begunMark`, the arguments of `setAsideScript`. Skips an empty data directory. */
+const asideScript = String.raw`${entryFunctions}
+script=$1; mark=$2; shift 2
+if holds_data "$1"; then sh -c "$script" aside "$@" || exit $?; fi
+rm -f "$mark"
+`

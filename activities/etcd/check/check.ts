@@ -1,0 +1,167 @@
+import { readFile } from 'node:fs/promises'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { dataDirectories } from '../host/data-directories.ts'
+import type { Environment } from '../../engine/action/environment.ts'
+import { certificateExpiries, certificateObstacles } from '../config/certificates.ts'
+import { runningSettings } from '../config/running-etcd.ts'
+import { readSettings } from '../config/settings-on-host.ts'
+import { valuesOf } from '../settings/settings-text.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import { mountsOn } from '../config/mounts.ts'
+import type { Inspection } from '../inspect/inspection.ts'
+import { tlsSource } from '../client/tls-files.ts'
+import { attempt, InputError } from '../../common/failure.ts'
+import { hostFacts } from '../host/facts.ts'
+import { expiryOf } from '../../host/inspect/judge-certificate.ts'
+import { isFenced } from '../managers/manager.ts'
+import { serviceFacts } from '../managers/proof.ts'
+import { jobsEndWithLink } from '../../host/ssh/login-end.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { type Difference, difference, judgeHost } from './judge-host.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+
+/**
+ * Compares the inventory of a cluster with its hosts and members, and returns the differences. Changes nothing. Throws
+ * `InputError` for an unknown cluster.
+ */
+export async function checkInventory(environment: Environment, name: string): Promise<readonly Difference[]> {
+  const inventory = await environment.inventory()
+  const cluster = clusterNamed(inventory, name)
+  const own = await checkWorkersFiles(cluster)
+  const etcd = environment.etcd.cluster(cluster)
+  const hosts = environment.hosts(inventory)
+  try {
+    const seen = await inspectCluster(cluster, etcd)
+    const ofHosts = await Promise.all(etcd.hosts.map((host) => checkHost(hosts.host(host), cluster, seen)))
+    const left = await Promise.all(
+      (cluster.leftOut ?? []).map((host) => checkLeftOut(hosts.host(host), cluster)),
+    )
+    const unhealthy = seen.problems.map((problem) => difference(name, 'a healthy member', problem))
+    return [...own, ...ofHosts.flat(), ...left, ...unhealthy]
+  } catch (error) {
+    // The TLS files or the password cannot be used, so no member can be checked.
+    if (!(error instanceof InputError)) throw error
+    return own.length > 0 ? own : [difference(name, 'access to the members', error.message)]
+  }
+}
+
+const soonMs = 14 * 86_400_000
+
+/** Checks the TLS files that the worker uses for the members. */
+async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Difference[]> {
+  if (!tls) return []
+  const expected = 'valid TLS files on this machine'
+  try {
+    await tlsSource(name, tls)()
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error
+    return [difference(name, expected, error.message)]
+  }
+  const shown = [tls.cert, tls.ca].filter((path) => path !== undefined)
+  const ends = await Promise.all(
+    shown.map(async (path) => [path, expiryOf(await readFile(path, 'utf8'))] as const),
+  )
+  return ends.flatMap(([path, end]) => soon(name, path, end))
+}
+
+function soon(where: string, path: string, endMs: number | undefined): readonly Difference[] {
+  if (endMs === undefined || endMs > Date.now() + soonMs) return []
+  const day = new Date(endMs).toISOString().slice(0, 10)
+  return [
+    difference(where, 'certificates valid for two more weeks', `${path} expires on ${day}`, 'Renew it.'),
+  ]
+}
+
+/** Reports a host that is under `leftOut` in the inventory. */
+async function checkLeftOut(host: RemoteHost, cluster: Cluster): Promise<Difference> {
+  const expected = `no host that ${cluster.name} continued without`
+  const facts = await attempt(() => serviceFacts(host, layoutOn(cluster, host.name)))
+  const [seen, hint] =
+    'why' in facts
+      ? [`it cannot be checked: ${facts.why}`, 'If it is gone for good, remove it from leftOut.']
+      : [`it is back, and etcd there is ${facts.value.service}`, 'Fence it: quorate run etcd-fence-returned.']
+  return difference(host.name, expected, seen, hint)
+}
+
+async function checkHost(
+  host: RemoteHost,
+  cluster: Cluster,
+  seen: Inspection,
+): Promise<readonly Difference[]> {
+  const layout = layoutOn(cluster, host.name)
+  const facts = await asked(
+    host,
+    'a host that answers',
+    'Correct address, ssh or the paths in the inventory.',
+    () => hostFacts(host, layout),
+  )
+  if ('difference' in facts) return [facts.difference]
+  const [service, settings, running, dirs, fenced, mounts, programs, versions, jobsEnd] = await Promise.all([
+    asked(host, 'a service manager that knows etcd', '', () => serviceFacts(host, layout)),
+    asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
+      readSettings(host, layout),
+    ),
+    runningSettings(host, layout.dataDir),
+    dataDirectories(host, layout),
+    isFenced(host, layout.service),
+    mountsOn(host, layout),
+    realPath(host, layout.binDir),
+    layout.versionsDir === undefined ? '' : realPath(host, layout.versionsDir),
+    jobsEndWithLink(host),
+  ])
+  const config = 'value' in settings ? settings.value : undefined
+  const judged = judgeHost({
+    host: host.name,
+    cluster,
+    layout,
+    seen,
+    facts: facts.value,
+    dirs,
+    // A unit may set some values, such as the name, and a file of variables the others.
+    config: config && running ? new Map([...valuesOf(running), ...config]) : config,
+    jobsEnd,
+    ...('value' in service && { service: service.value }),
+    ...(fenced !== undefined && { fenced }),
+    ...(mounts && { mounts }),
+    ...(layout.versionsDir !== undefined && { programs, versions }),
+  })
+  return [
+    ...('difference' in service ? [service.difference] : []),
+    ...('difference' in settings ? [settings.difference] : judged),
+    ...(config ? await checkCertificates(host, cluster, layout, config) : []),
+  ]
+}
+
+type Asked<Value> = { readonly value: Value } | { readonly difference: Difference }
+
+async function asked<Value>(
+  host: RemoteHost,
+  expected: string,
+  hint: string,
+  ask: () => Promise<Value>,
+): Promise<Asked<Value>> {
+  const answer = await attempt(ask)
+  return 'value' in answer ? answer : { difference: difference(host.name, expected, answer.why, hint) }
+}
+
+async function realPath(host: RemoteHost, path: string): Promise<string> {
+  const { stdout } = await host.exec({ reads: true, argv: ['readlink', '-f', path], privileged: true })
+  return stdout.trim()
+}
+
+/** Checks the certificates in a member's settings. */
+async function checkCertificates(
+  host: RemoteHost,
+  cluster: Cluster,
+  layout: EtcdLayout,
+  settings: ReadonlyMap<string, string>,
+): Promise<readonly Difference[]> {
+  const to = { name: host.name, layout }
+  const hosts = () => host
+  const wrong = await certificateObstacles({ cluster, to, own: settings, model: { of: to, settings } }, hosts)
+  const ends = await certificateExpiries(host, layout, settings)
+  return [
+    ...wrong.map((problem) => difference(host.name, 'certificates that members and clients accept', problem)),
+    ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon(host.name, path, endMs))),
+  ]
+}

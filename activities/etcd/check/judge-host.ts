@@ -1,0 +1,170 @@
+import { comparable } from '../../../dsl/util/address.ts'
+import { clientUrl, type Cluster, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { DataDirectories } from '../host/data-directories.ts'
+import type { Inspection } from '../inspect/inspection.ts'
+import { judgeLog } from '../config/log-place.ts'
+import { type Mounts, pathSeen } from '../config/mounts.ts'
+import type { HostFacts } from '../host/facts.ts'
+import type { ServiceFacts } from '../managers/proof.ts'
+import { memberOn } from '../../common/look-up.ts'
+
+/** A difference between the inventory and the present state. */
+export interface Difference {
+  /** The host or cluster, such as `h1` or `demo`. */
+  readonly where: string
+  /** The state that the inventory describes. */
+  readonly expected: string
+  readonly seen: string
+  /** The next step for a person; "" if `seen` already says it. */
+  readonly hint: string
+}
+
+export function difference(where: string, expected: string, seen: string, hint = ''): Difference {
+  return { where, expected, seen, hint }
+}
+
+export interface HostSeen {
+  readonly host: string
+  readonly cluster: Cluster
+  readonly layout: EtcdLayout
+  readonly seen: Inspection
+  readonly facts: HostFacts
+  /** Missing if the service manager does not answer, which is reported separately. */
+  readonly service?: ServiceFacts
+  /** True if etcd is fenced; missing if unknown. */
+  readonly fenced?: boolean
+  /** Real path of binDir, without links; missing without a versionsDir. */
+  readonly programs?: string
+  /** Real path of versionsDir, without links; missing without a versionsDir. */
+  readonly versions?: string
+  readonly dirs: DataDirectories
+  /** True if the host kills jobs when the SSH connection ends. */
+  readonly jobsEnd: boolean
+  readonly config: ReadonlyMap<string, string> | undefined
+  /** Directories of the host that etcd sees under another path. */
+  readonly mounts?: Mounts
+}
+
+/** Returns the differences on one host. Pure. */
+export function judgeHost(host: HostSeen): readonly Difference[] {
+  const member = memberOn(host.cluster, host.host)
+  const found = [...ofAnyHost(host), ...(member === undefined ? ofSpare(host) : ofMember(host, member))]
+  return found.flatMap((one) => (one ? [difference(host.host, ...one)] : []))
+}
+
+/** A difference without its host, or false if there is none. */
+type Found = readonly [expected: string, seen: string, hint: string] | false
+
+function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: HostSeen): readonly Found[] {
+  const { binDir, versionsDir } = layout
+  const isInstalled = !bringsPrograms(layout)
+  const missing = (['etcd', 'etcdctl'] as const).filter((name) => isInstalled && facts[name] === undefined)
+  return [
+    facts.workDir !== 'writable' && ['a writable work directory', 'it is not writable', 'Correct workDir.'],
+    dirs.inPlace?.unreadable !== undefined && [
+      `to see what is in ${layout.dataDir}`,
+      `that is unknown: ${dirs.inPlace.unreadable}`,
+      '',
+    ],
+    jobsEnd && [
+      'jobs that continue when the SSH connection breaks',
+      'logind would kill them (KillUserProcesses)',
+      'Set ssh.sudo, or name the user in KillExcludeUsers of /etc/systemd/logind.conf.',
+    ],
+    ...missing.map((name): Found => [
+      `${binDir}/${name}`,
+      'the program is missing or does not run',
+      'Install it, or correct binDir.',
+    ]),
+    isInstalled &&
+      programs !== undefined &&
+      !programs.startsWith(`${versions}/`) && [
+        `a link from ${binDir} into ${versionsDir}`,
+        `it leads to ${programs || 'nothing'}`,
+        'Upgrades switch that link: create it, or correct binDir or versionsDir.',
+      ],
+  ]
+}
+
+/** A run brings the programs for static pods when it needs them. */
+const bringsPrograms = ({ service }: EtcdLayout): boolean => service.manager === 'static-pod'
+
+const askInspect = ({ name }: Cluster): string =>
+  `quorate run etcd-inspect -c ${name} names the cause and the next command.`
+
+function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: HostSeen): readonly Found[] {
+  const hint = seen.members.some(({ id }) => id === inPlace?.identity?.memberId)
+    ? `A move may have been interrupted: ${askInspect(cluster)}`
+    : 'A spare must be empty. If a member runs here, add it under `members`.'
+  const whose = inPlace?.identity ? ` of member ${inPlace.identity.memberId}` : ''
+  return [
+    inPlace?.empty === false &&
+      inPlace.unreadable === undefined && [`nothing at ${layout.dataDir}`, `a data directory${whose}`, hint],
+    service !== undefined && service.service !== 'stopped' && ['no etcd', 'etcd runs', hint],
+  ]
+}
+
+function ofMember(hostSeen: HostSeen, member: string): readonly Found[] {
+  const { cluster, layout, service, fenced, dirs, seen, facts } = hostSeen
+  const notByHand = `Do not start it by hand, because its data may be stale: ${askInspect(cluster)}`
+  const view = seen.byName[member]
+  const identity = dirs.inPlace?.identity
+  const running = view?.version ?? ''
+  return [
+    service !== undefined &&
+      service.service !== 'running' && [
+        `${member} running`,
+        `its service is ${service.service}`,
+        service.service === 'restarting' ? `etcd keeps crashing: ${askInspect(cluster)}` : notByHand,
+      ],
+    fenced === true && [
+      `${member} brought up by a reboot`,
+      'etcd is fenced there',
+      service?.service === 'running'
+        ? 'Lift the fence (service.enable) once it is certain that etcd may run with this data.'
+        : notByHand,
+    ],
+    !dirs.inPlace && [
+      `the data of ${member} at ${layout.dataDir}`,
+      'no such directory',
+      dirs.aside.length > 0 ? notByHand : 'Correct dataDir.',
+    ],
+    identity !== undefined &&
+      view !== undefined &&
+      view.id !== '' &&
+      identity.memberId !== view.id && [
+        `data of ${member} (${view.id})`,
+        `data of member ${identity.memberId}`,
+        'Correct `members` in the inventory.',
+      ],
+    !bringsPrograms(layout) &&
+      running !== '' &&
+      facts.etcd !== undefined &&
+      facts.etcd !== running && [
+        `etcd ${running}, which runs`,
+        `etcd ${facts.etcd} in ${layout.binDir}`,
+        'Correct binDir, or restart etcd.',
+      ],
+    ...ofConfig(hostSeen, member),
+  ]
+}
+
+function ofConfig({ host, layout, config, mounts }: HostSeen, member: string): readonly Found[] {
+  const { path } = layout.config
+  if (config === undefined)
+    return [[`etcd's configuration in ${path}`, 'no such file', 'Correct config.path.']]
+  const wanted = {
+    name: member,
+    'data-dir': pathSeen(mounts, layout.dataDir),
+    'advertise-client-urls': clientUrl(layout),
+    'initial-advertise-peer-urls': peerUrl(layout),
+  }
+  const ofSettings = Object.entries(wanted).map(([flag, value]): Found => {
+    const seen = config.get(flag)
+    const urls = flag.endsWith('-urls') ? comparable(seen ?? '').split(',') : []
+    if (seen === value || urls.includes(value)) return false
+    return [`${flag} ${value} in ${path}`, seen ?? 'not set', 'Correct the inventory, or the file.']
+  })
+  const log = judgeLog({ host, layout, settings: config, mounts })
+  return [...ofSettings, log !== '' && ['the log where the inventory says', 'it is in another place', log]]
+}

@@ -1,0 +1,43 @@
+import type { Environment } from '../../engine/action/environment.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import type { Route } from '../../host/ssh/race.ts'
+
+/** The way by which this machine reaches a member. */
+export interface MemberRoute {
+  readonly cluster: string
+  readonly member: string
+  readonly host: string
+  readonly url: string
+  /** `none` if no connection was made. */
+  readonly route: Route | 'none'
+}
+
+/** Returns the routes that the last calls to the members of a cluster took. */
+export async function routesOf(environment: Environment, name: string): Promise<readonly MemberRoute[]> {
+  const cluster = clusterNamed(await environment.inventory(), name)
+  const etcd = environment.etcd.cluster(cluster)
+  return Object.entries(cluster.members).map(([member, host]) => {
+    const endpoint = etcd.endpoint(host)
+    return { cluster: name, member, host, url: endpoint.url, route: endpoint.route() ?? 'none' }
+  })
+}
+
+const phrases = {
+  direct: 'reached directly',
+  forwarding: 'reached through SSH (TCP forwarding)',
+  relay: 'reached through SSH (a relay command, because sshd does not forward)',
+  none: 'not reached',
+}
+
+/** Returns one sentence for each route in each cluster. */
+export function describeRoutes(routes: readonly MemberRoute[]): readonly string[] {
+  return [...new Set(routes.map(({ cluster }) => cluster))].flatMap((cluster) =>
+    Object.entries(phrases).flatMap(([route, phrase]) => {
+      const members = routes.filter((each) => each.cluster === cluster && each.route === route)
+      const names = members.map(({ member }) => member).join(', ')
+      return members.length === 0
+        ? []
+        : [`${cluster}: ${names} ${members.length === 1 ? 'is' : 'are'} ${phrase}.`]
+    }),
+  )
+}

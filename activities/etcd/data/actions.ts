@@ -1,0 +1,141 @@
+import { z } from 'zod'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { lastRanNote } from '../host/last-ran-here.ts'
+import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
+import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/scripts.ts'
+import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import {
+  activationNote,
+  activationWords,
+  closed,
+  copyVerified,
+  dataOn,
+  formerOn,
+  freeForCopy,
+  freeForFormer,
+  movable,
+  oneAside,
+} from './preconditions.ts'
+
+export { dataOn }
+
+/** All four actions rename a data directory on a host. */
+const renames = {
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster that the data belongs to'),
+    host: z.string().describe('The host of the data directory'),
+  }),
+  output: z.strictObject({
+    path: z.string().describe('The new path of the directory; "" if there was none'),
+  }),
+  example: { cluster: 'demo', host: 'host-1' },
+} as const
+
+export const setAside = defineAction({
+  name: 'dir.setAside',
+  title: 'set the data directory aside',
+  doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start with it. Of a mount point or a symbolic link it moves the content to DATADIR/.quorate-RUN-TIME. A write-ahead log outside of it (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Does nothing if there is no data directory.',
+  ...renames,
+  preconditions: [movable, closed],
+  probe: async (asked, context) => {
+    const { dirs, aside } = await dataOn(asked, context)
+    if (dirs.inPlace && !dirs.inPlace.empty) return undefined
+    const path = aside.at(-1)
+    if (path !== undefined) return { path }
+    return dirs.inPlace ? undefined : { path: '' }
+  },
+  run: async (asked, context) => {
+    const { host, layout, dataDir } = await dataOn(asked, context)
+    const args = setAsideWords(layout, context.run, lastRanNote(host, dataDir))
+    return { path: await runScript(context, host, setAsideScript, args) }
+  },
+})
+
+export const restore = defineAction({
+  name: 'dir.restore',
+  title: 'put the data directory back',
+  doc: 'Puts the data that this run set aside on the host back into the data directory. Does nothing if the run has set nothing aside there. The action service.start decides if etcd may start with it.',
+  ...renames,
+  input: renames.input.extend({
+    path: z
+      .string()
+      .default('')
+      .describe("A directory that an earlier run has set aside; default: this run's own"),
+  }),
+  preconditions: [oneAside, movable, freeForFormer],
+  probe: async (asked, context) => {
+    const { dataDir, dirs, aside } = await formerOn(asked, context)
+    if (aside.length > 0 || dirs.inPlace?.unreadable !== undefined) return undefined
+    if (asked.path === '') return { path: dirs.inPlace ? dataDir : '' }
+    const wasAside = asked.path.startsWith(dataDir) && suffixOf(dataDir, asked.path).startsWith('.quorate-')
+    return wasAside && dirs.inPlace?.identity ? { path: dataDir } : undefined
+  },
+  run: async (asked, context) => {
+    const { host, layout, dataDir, aside } = await formerOn(asked, context)
+    const [path] = aside
+    if (path !== undefined)
+      await runScript(context, host, putBackScript, moveWords(layout, suffixOf(dataDir, path)))
+    return { path: dataDir }
+  },
+})
+
+export const activate = defineAction({
+  name: 'dir.activate',
+  title: 'put the copy in place',
+  doc: 'Renames the copy that this run made on the host to the name of the data directory. A mount point or a symbolic link gets the content of the copy, and its owner and mode.',
+  ...renames,
+  preconditions: [movable, copyVerified, freeForCopy],
+  run: async (asked, context) => {
+    const { dataDir } = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
+    await runScript(context, context.host(asked.host), activateScript, activationWords(asked, context))
+    return { path: dataDir }
+  },
+})
+
+export const deactivate = defineAction({
+  name: 'dir.deactivate',
+  title: 'take the copy out of its place',
+  doc: 'Takes the data that this run put in place on the host back to DATADIR.quorate-RUN, or DATADIR/.quorate-RUN in a mount point: the opposite of dir.activate and of etcd.restore. Does nothing if the run has put nothing in place there.',
+  ...renames,
+  preconditions: [movable, closed],
+  probe: async (asked, context) => {
+    const { host, dataDir, dirs } = await dataOn(asked, context)
+    const suffix = stagingSuffix(context.run)
+    const copy = dirs.aside.find(({ path }) => suffixOf(dataDir, path) === suffix)
+    const untouched = { path: copy?.path ?? '' }
+    if (!dirs.inPlace || dirs.inPlace.empty) return untouched
+    if (dirs.inPlace.unreadable !== undefined || dirs.inPlace.partial) return undefined
+    if ((await textOnHost(host, activationNote(host, dataDir)))?.trim() === suffix) return undefined
+    if (await isMadeBy(host, dataDir, context.run)) return undefined
+    // Released versions wrote no note. Their restores marked the data, and their activations left no copy with a log.
+    return context.quorum === 'lost' || copy?.identity ? untouched : undefined
+  },
+  run: async (asked, context) => ({
+    path: await runScript(
+      context,
+      context.host(asked.host),
+      deactivateScript,
+      activationWords(asked, context),
+    ),
+  }),
+})
+
+async function runScript(
+  context: ActionContext,
+  host: RemoteHost,
+  script: string,
+  args: readonly string[],
+): Promise<string> {
+  const { stdout } = await host.job(
+    jobKey(context),
+    { argv: ['sh', '-c', script, 'dir', ...args] },
+    { signal: context.signal },
+  )
+  return stdout.trim()
+}

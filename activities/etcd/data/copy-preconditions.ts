@@ -1,0 +1,115 @@
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
+import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import {
+  type Manifest,
+  readManifest,
+  requireSource,
+  sizeOf,
+  UnfitDirectory,
+} from '../../host/copy/copy-manifest.ts'
+import { dataDirectories, isClosed } from '../host/data-directories.ts'
+import { logApart, whyNotAlike } from '../../host/files/names.ts'
+import { stagingOn } from '../../host/files/places.ts'
+import { hasRoom } from '../../host/inspect/room.ts'
+import { stoppingActions } from './preconditions.ts'
+
+interface Source {
+  readonly cluster: string
+  readonly from: string
+}
+
+interface Ends extends Source {
+  readonly to: string
+}
+
+const layoutIn = ({ inventory }: ActionContext, cluster: string, host: string) =>
+  layoutOn(clusterNamed(inventory, cluster), host)
+
+export const logsAlike: Precondition<Ends> = {
+  name: 'logs-placed-alike',
+  requires: 'Both hosts have the log outside of the data directory, or at the same path within it.',
+  inputs: ['cluster', 'from', 'to'],
+  check: async ({ cluster, from, to }, context) => {
+    const placed = (host: string) => ({ host, place: layoutIn(context, cluster, host) })
+    return unlessProblems([whyNotAlike(placed(from), placed(to)) || undefined])
+  },
+}
+
+export const sourceClosed: Precondition<Source & { readonly exact: boolean }> = {
+  name: 'copy-source-closed',
+  requires: 'For an exact copy, no process has the database of the source open.',
+  inputs: ['cluster', 'from', 'exact'],
+  establishedBy: stoppingActions,
+  check: async ({ cluster, from, exact }, context) => {
+    if (!exact) return yes
+    const answer = isClosed(await dataDirectories(context.host(from), layoutIn(context, cluster, from)), from)
+    // A host may have no program that tests a lock. An exact copy ends only when a pass finds no change.
+    return answer.is === 'no' ? answer : yes
+  },
+}
+
+const fillingActions = [
+  'dir.activate',
+  'dir.restore',
+  'etcd.restore',
+  'service.join',
+  'service.start',
+  'service.startTogether',
+]
+
+export const sourceSound: Precondition<Source> = {
+  name: 'copy-source-sound',
+  requires: 'The source exists, can be read whole, and has only files and directories.',
+  inputs: ['cluster', 'from'],
+  establishedBy: fillingActions,
+  check: (asked, context) => unlessUnfit(sourcesOf(asked, context).then(() => yes)),
+}
+
+export const targetUsable: Precondition<Ends> = {
+  name: 'copy-target-usable',
+  requires: 'The place of the copy can be written, and has room for what is not there yet.',
+  inputs: ['cluster', 'from', 'to'],
+  check: (asked, context) => unlessUnfit(roomForCopy(asked, context)),
+}
+
+async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer> {
+  const host = context.host(asked.to)
+  const staged = async () => {
+    const { data, log } = await stagingOn(host, layoutIn(context, asked.cluster, asked.to), context.run)
+    const paths = log === '' ? [data] : [data, log]
+    return Promise.all(paths.map(async (path) => ({ path, bytes: sizeOf(await readManifest(host, path)) })))
+  }
+  const [sources, copies] = await Promise.all([sourcesOf(asked, context).catch(noneIfUnfit), staged()])
+  return hasRoom(
+    host,
+    copies.map(({ path, bytes }, at) => ({
+      directory: path,
+      bytes: Math.max(0, (sources[at] ? sizeOf(sources[at]) : 0) - bytes),
+      what: at === 0 ? `the copy of the data of ${asked.from}` : 'its log',
+    })),
+  )
+}
+
+/** An unfit source has its own precondition, and an earlier step may yet make it. */
+function noneIfUnfit(error: unknown): readonly Manifest[] {
+  if (error instanceof UnfitDirectory) return []
+  throw error
+}
+
+/** Lists the data directory, and the log if it is outside. */
+function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<readonly Manifest[]> {
+  const layout = layoutIn(context, cluster, from)
+  const paths = [layout.dataDir, logApart(layout)].filter((path) => path !== undefined)
+  return Promise.all(
+    paths.map(async (path) =>
+      requireSource(await readManifest(context.host(from), path), `${path} on ${from}`),
+    ),
+  )
+}
+
+const unlessUnfit = (checking: Promise<Answer>): Promise<Answer> =>
+  checking.catch((error: unknown) => {
+    if (error instanceof UnfitDirectory) return no(error.message)
+    throw error
+  })

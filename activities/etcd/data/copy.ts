@@ -1,0 +1,112 @@
+import { createHash } from 'node:crypto'
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { RefusedError } from '../../common/failure.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { copyDirectory } from '../../host/copy/copy.ts'
+import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
+import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
+import { logApart } from '../../host/files/names.ts'
+import { stagingOn } from '../../host/files/places.ts'
+import { sealedSegments } from '../host/wal-sealed.ts'
+import { logsAlike, sourceClosed, sourceSound, targetUsable } from './copy-preconditions.ts'
+import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
+
+export const copy = defineAction({
+  name: 'dir.copy',
+  title: 'copy the data directory',
+  doc: 'Copies the data directory of one host to DATADIR.quorate-RUN on another host, or to DATADIR/.quorate-RUN where that is a mount point. Copies a write-ahead log outside of it in the same way. Sends only blocks that differ, so a copy can be repeated and resumed. Without exact, the source may be in use; such a copy only makes the exact one that follows faster. The running member then sends its database as for a backup. With exact, etcd must be stopped on the source. At the end both directories are identical, except for that database, which etcd brings up to date from the log when it starts.',
+  effect: 'change',
+  subject: ['to', 'from'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster that the data belongs to'),
+    from: z.string().describe('The host to copy from'),
+    to: z.string().describe('The host to copy to'),
+    exact: z.boolean().describe('The copy must be identical, and etcd is stopped on the source'),
+  }),
+  output: z.strictObject({
+    path: z.string().describe('The path of the copy'),
+    files: z.int().describe('Number of files in the source'),
+    bytesTotal: z.int().describe('Size of the source in bytes'),
+    bytesSent: z.int().describe('Bytes sent'),
+    digest: z
+      .string()
+      .describe(
+        'SHA-256 of names, modes, sizes and content if exact, without a database that the member has sent; else ""',
+      ),
+    via: z.string().describe('"direct" from host to host, or "relay" through the worker'),
+    viaBecause: z.string().describe('The reason for "relay", else ""'),
+    durationMs: z.int().describe('Duration in milliseconds'),
+  }),
+  example: { cluster: 'demo', from: 'host-1', to: 'host-4', exact: true },
+  timeoutMs: 4 * 60 * 60_000,
+  preconditions: [logsAlike, sourceSound, sourceClosed, targetUsable],
+  run: async ({ cluster: name, from, to, exact }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
+    const { data: toPath, log: toLog } = await stagingOn(context.host(to), target, context.run)
+    const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
+    const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
+      copyDirectory({
+        from: context.host(from),
+        fromPath,
+        to: context.host(to),
+        toPath: path,
+        key: jobKey(context, part),
+        verify: exact,
+        keeps: exact ? keeps : [...keeps, ...spareSegments],
+        sealed: sealedSegments,
+        signal: context.signal,
+        onProgress: (progress) => context.progress(shown(progress)),
+      }).catch(asRefusal)
+    const copyData = (keeps: readonly string[]) => copyPart(source.dataDir, toPath, { keeps })
+    const copyRunning = async () => {
+      const endpoint = context.cluster(name).endpoint(from)
+      const member = { endpoint, cluster, layout: source, binDir: target.binDir }
+      const [place, others] = await Promise.all([
+        receiveDatabase(member, route, context.signal),
+        copyData([databaseFile]),
+      ])
+      await place?.()
+      return place ? others : copyData([])
+    }
+    const data = exact
+      ? await copyData((await hasDatabase(route)) ? [databaseFile] : [])
+      : await copyRunning()
+    const { files, bytesTotal, bytesSent, digest, via, viaBecause = '', durationMs } = data
+    const way = { path: toPath, via, viaBecause }
+    const apart = logApart(source)
+    if (apart === undefined) return { ...way, files, bytesTotal, bytesSent, digest, durationMs }
+    const log = await copyPart(apart, toLog, { part: 'log' })
+    return {
+      ...way,
+      files: files + log.files,
+      bytesTotal: bytesTotal + log.bytesTotal,
+      bytesSent: bytesSent + log.bytesSent,
+      digest: exact ? createHash('sha256').update(`${digest}${log.digest}`).digest('hex') : digest,
+      durationMs: durationMs + log.durationMs,
+    }
+  },
+})
+
+/** A directory may have changed since the preconditions were checked. */
+function asRefusal(error: unknown): never {
+  if (!(error instanceof UnfitDirectory)) throw error
+  throw new RefusedError(error.message, { precondition: 'copy-source-sound' })
+}
+
+/**
+ * A running member has one of these empty files ready as the next segment of its log, and removes it when it stops.
+ * Source: etcd 3.4 to 3.7, wal/file_pipeline.go.
+ */
+const spareSegments = ['0.tmp', '1.tmp'].flatMap((name) => [name, `member/wal/${name}`])
+
+interface Part {
+  readonly part?: string
+  readonly keeps?: readonly string[]
+}
+
+function shown({ phase, doneBytes, totalBytes }: CopyProgress) {
+  return { text: phase, done: doneBytes, total: totalBytes, unit: 'bytes' as const }
+}

@@ -1,0 +1,68 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { ActionError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { dataOn, severalAside } from './preconditions.ts'
+import { databaseFile } from './database.ts'
+import { type DataPlace, logApart, logOf } from '../../host/files/names.ts'
+import { digestsScript } from '../host/scripts.ts'
+import { whyFailed } from '../../host/ssh/remote-host.ts'
+
+export const same = defineAction({
+  name: 'dir.same',
+  title: 'compare the data directories',
+  doc: 'Compares the data directory that this run set aside on one host with the data directory in use on another host, by the SHA-256 of each file except the database, which follows from the log. While they are identical, the member has written nothing on the new host, and the old data is still current.',
+  effect: 'read',
+  subject: ['to', 'from'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster that the data belongs to'),
+    from: z.string().describe('The host where this run set the data directory aside'),
+    to: z.string().describe('The host with the data directory to compare it with'),
+  }),
+  output: z.strictObject({
+    identical: z.boolean().describe('Both directories have the same files with the same content'),
+    files: z.int().describe('Number of files in the directory that was set aside'),
+    differing: z.array(z.string()).describe('Files that differ or exist in only one directory; at most 20'),
+  }),
+  example: { cluster: 'demo', from: 'host-1', to: 'host-4' },
+  timeoutMs: 30 * 60_000,
+  run: async ({ cluster, from, to }, context) => {
+    const target = layoutOn(clusterNamed(context.inventory, cluster), to)
+    const { host, layout, dataDir, dirs, aside } = await dataOn({ cluster, host: from }, context)
+    const [path, second] = aside
+    if (path === undefined)
+      throw new ActionError(`This run has set no directory aside beside ${dataDir} on ${from}.`)
+    if (second !== undefined) throw new ActionError(severalAside(from, aside))
+    const log = dirs.aside.find((each) => each.path === path)?.log ?? path
+    const [left, right] = await Promise.all([
+      digests(host, layout, path, log),
+      digests(context.host(to), target, target.dataDir, logOf(target)),
+    ])
+    const differing = differences(left, right)
+    return { identical: differing.length === 0, files: left.size, differing: differing.slice(0, 20) }
+  },
+})
+
+type Digests = ReadonlyMap<string, string>
+
+function differences(left: Digests, right: Digests): readonly string[] {
+  const names = new Set([...left.keys(), ...right.keys()])
+  return [...names].filter((name) => left.get(name) !== right.get(name)).toSorted()
+}
+
+async function digests(host: RemoteHost, place: DataPlace, path: string, log: string): Promise<Digests> {
+  const argv = ['sh', '-c', digestsScript, 'sh', path, ...(logApart(place) === undefined ? [] : [log])]
+  const exited = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 30 * 60_000 })
+  if (exited.code !== 0)
+    throw new ActionError(`${path} on ${host.name} could not be read: ${whyFailed(exited)}.`)
+  const files = new Map(exited.stdout.split('\n').filter(Boolean).map(byName))
+  files.delete(`./${databaseFile}`)
+  return files
+}
+
+/** Parses `DIGEST  ./NAME`, or `DIGEST *./NAME` from openssl. */
+function byName(text: string): readonly [string, string] {
+  const [, digest = '', name = text] = /^(\w+) [ *]?(.*)$/.exec(text) ?? []
+  return [name, digest]
+}

@@ -1,0 +1,171 @@
+import { isScalar, parseAllDocuments, type Scalar, visit } from 'yaml'
+import { comparable, isLoopback } from '../../../dsl/util/address.ts'
+import { type EditedText, notEdited } from './edited-text.ts'
+
+/** Returns the new client URLs for `--etcd-servers` from the present ones. */
+export type ChooseServers = (present: readonly string[]) => readonly string[]
+
+/**
+ * Changes `--etcd-servers` in the commands of a pod manifest. The flag can be one word (`--etcd-servers=URLS`), two words,
+ * or part of a shell command. Comments, quotes and layout stay. Pure.
+ * Source: kube-apiserver's command line reference. `--etcd-servers-overrides` is left alone: it is for other clusters.
+ */
+export function manifestWithServers(text: string, choose: ChooseServers): EditedText {
+  const found = wordsOf(text)
+  if (typeof found === 'string') return notEdited(found)
+  if (found.length === 0) return notEdited('no command in it has --etcd-servers')
+  const edited = rewritten(text, found, choose)
+  const again = wordsOf(edited)
+  const read = typeof again === 'string' ? [] : again.map(({ value }) => value)
+  const written = found.map(({ value }) => next(value, choose))
+  return read.join(' ') === written.join(' ')
+    ? { ok: true, text: edited }
+    : notEdited('the new --etcd-servers cannot be written there')
+}
+
+/**
+ * Changes `--etcd-servers` in a systemd unit or an environment file, everywhere outside comments. Without the flag, it
+ * changes a variable whose name ends in `ETCD_SERVERS`. The rest of the file does not change. Pure.
+ */
+export function unitWithServers(text: string, choose: ChooseServers): EditedText {
+  const found = placesIn(text)
+  if (found.length === 0) return notEdited('it has no --etcd-servers outside of comments')
+  const variable = found.map(({ value }) => /\$\{?\w+\}?/.exec(value)?.[0]).find((name) => name !== undefined)
+  if (variable !== undefined)
+    return notEdited(`--etcd-servers comes from ${variable} there: name the file that sets that variable`)
+  return { ok: true, text: rewritten(text, found, choose) }
+}
+
+/** Returns the values of `--etcd-servers` in a file; none if the file is invalid. */
+export function serversIn(kind: 'manifest' | 'unit', text: string): readonly string[] {
+  const found = kind === 'manifest' ? wordsOf(text) : placesIn(text)
+  return typeof found === 'string' ? [] : found.map(({ value }) => value)
+}
+
+/** Returns the `--secure-port` in a file, if any. It distinguishes several API servers on one host. */
+export function securePortIn(text: string): string | undefined {
+  return /(?<=^(?![ \t]*[#;]).*?)--secure-port(?:=|["'\s-]+)(\d+)/m.exec(text)?.[1]
+}
+
+/**
+ * Chooses the etcd servers for one API server. Keeps its present order, removes the URLs of former members and appends the
+ * new ones. A loopback URL means the member on the API server's own host. An API server that only uses that member does
+ * not change. Pure.
+ */
+export function chooseServers(
+  members: readonly { readonly host?: string; readonly clientUrl: string }[],
+  apiHost: string,
+): ChooseServers {
+  const urls = members.map(({ clientUrl }) => clientUrl)
+  const own = members.find(({ host }) => host === apiHost)?.clientUrl
+  /** Returns the client URL of the member that a URL leads to, if any. */
+  const memberAt = (url: string) => {
+    if (urls.includes(url)) return url
+    return own !== undefined && isLoopbackOf(url, own) ? own : undefined
+  }
+  return (present) => {
+    const kept = present.filter((url) => memberAt(bare(url)) !== undefined)
+    const onlyOwn = present.every((url) => !urls.includes(bare(url)) && memberAt(bare(url)) === own)
+    if (own !== undefined && present.length > 0 && onlyOwn) return present
+    const named = new Set(kept.map((url) => memberAt(bare(url))))
+    return [...kept, ...urls.filter((url) => !named.has(url))]
+  }
+}
+
+function bare(url: string): string {
+  return comparable(url.replace(/\/$/, ''))
+}
+
+function isLoopbackOf(url: string, own: string): boolean {
+  if (!URL.canParse(url) || !URL.canParse(own)) return false
+  const [a, b] = [new URL(url), new URL(own)]
+  return isLoopback(a.hostname) && a.port === b.port && a.protocol === b.protocol
+}
+
+/** The position of a list of URLs in a text. */
+interface Place {
+  readonly start: number
+  readonly end: number
+  readonly value: string
+  /** The position of a word that needs quotes, because a plain word in a YAML list `[…]` cannot contain commas. */
+  readonly toQuote?: { readonly start: number; readonly end: number }
+}
+
+const flag = '--etcd-servers'
+
+function wordsOf(text: string): readonly Place[] | string {
+  const documents: ReturnType<typeof parseAllDocuments> = parseAllDocuments(text)
+  const broken = documents.flatMap(({ errors }) => errors)[0]
+  if (broken !== undefined)
+    return `it cannot be read as YAML (${broken.message.split('\n')[0]?.replace(/:$/, '')})`
+  const words: Place[] = []
+  for (const document of documents) {
+    visit(document, {
+      Seq: (_key, { items, flow }) => {
+        const scalars = items.map((item) => (isScalar(item) ? item : undefined))
+        words.push(...serverWords(text, scalars, flow === true))
+      },
+    })
+  }
+  return words
+}
+
+function serverWords(text: string, items: readonly (Scalar | undefined)[], flow: boolean): readonly Place[] {
+  return items.flatMap((item, index) => {
+    if (typeof item?.value !== 'string' || !item.range) return []
+    const [start, end] = item.range
+    const plain = item.type === 'PLAIN'
+    const toQuote = flow && plain ? { toQuote: { start, end } } : {}
+    if (items[index - 1]?.value === flag) {
+      const inner = plain ? 0 : 1
+      return [{ start: start + inner, end: start + inner + item.value.length, value: item.value, ...toQuote }]
+    }
+    return valuesIn(text.slice(start, end), flagValue).map((place) => ({
+      start: start + place.start,
+      end: start + place.end,
+      value: place.value,
+      ...toQuote,
+    }))
+  })
+}
+
+/** Replaces the last value first, so that the positions of the others stay right. */
+function rewritten(text: string, places: readonly Place[], choose: ChooseServers): string {
+  return places
+    .toSorted((a, b) => b.start - a.start)
+    .reduce((result, place) => {
+      const value = next(place.value, choose)
+      if (value === place.value) return result
+      const { start, end } = place.toQuote ?? place
+      const quote = place.toQuote ? '"' : ''
+      const inside = result.slice(start, place.start) + value + result.slice(place.end, end)
+      return `${result.slice(0, start)}${quote}${inside}${quote}${result.slice(end)}`
+    }, text)
+}
+
+/** Returns the new value. Does not change a value that names the right servers, even if it is written differently. */
+function next(value: string, choose: ChooseServers): string {
+  const present = value.split(',').map((url) => url.trim())
+  const chosen = choose(present.filter(Boolean))
+  const same = chosen.length === present.length && chosen.every((url, index) => url === present[index])
+  return same ? value : chosen.join(',')
+}
+
+/** Finds the values of the flag, or else those of the variables. */
+function placesIn(text: string): readonly Place[] {
+  const flags = valuesIn(text, flagValue)
+  return flags.length > 0 ? flags : valuesIn(text, variableValue)
+}
+
+function valuesIn(text: string, pattern: RegExp): readonly Place[] {
+  return [...text.matchAll(pattern)].map(({ index, 1: before = '', 2: value = '' }) => {
+    const start = index + before.length
+    return { start, end: start + value.length, value }
+  })
+}
+
+/** Matches the flag outside comments. The value can be on the next line after a backslash. */
+const flagValue =
+  /(?<=^(?![ \t]*[#;]).*?)((?<![\w-])--etcd-servers(?:=|(?:[ \t]|\\\r?\n)+)["']?)([^\s"'\\]+)/gm
+
+const variableValue = /(?<=^[ \t]*(?:export[ \t]+)?)(\w*ETCD_SERVERS=["']?)([^\s"'\\]+)/gim

@@ -1,0 +1,35 @@
+import type { ActionContext } from '../../engine/action/action.ts'
+import { ActionError } from '../../common/failure.ts'
+import type { EditedText } from './edited-text.ts'
+import { readHostFile, replaceHostFile, type Replacement } from './host-file.ts'
+import type { ChangeOnHost } from './outcome.ts'
+
+export interface Edit extends Omit<Replacement, 'text' | 'former'> {
+  /** Returns the new text. Gets "" for a missing file. */
+  readonly edit: (text: string) => EditedText
+  /** Creates a missing file. Without this, a missing file is an error. */
+  readonly create?: boolean
+}
+
+/**
+ * Edits a file on a host and has its reader load it. Does nothing if the file is already right and loaded. Throws
+ * `ActionError` if the file cannot be edited, and the errors of `replaceHostFile`.
+ */
+export async function editHostFile(context: ActionContext, asked: Edit): Promise<ChangeOnHost> {
+  const { host, path, create = false } = asked
+  const { text, unloaded } = await readHostFile(context.host(host), asked)
+  if (text === undefined && !create) throw new ActionError(missingFile(host, path))
+  const edited = asked.edit(text ?? '')
+  if (!edited.ok)
+    throw new ActionError(
+      `${path} on ${host} was not changed: ${edited.message}. Correct the file or the inventory, then retry.`,
+    )
+  const changed = edited.text !== (text ?? '')
+  if (changed || unloaded) await replaceHostFile(context, { ...asked, text: edited.text, former: text ?? '' })
+  const note =
+    changed || !unloaded ? '' : 'The file was loaded, because an earlier try had not finished that.'
+  return { host, path, changed, note }
+}
+
+export const missingFile = (host: string, path: string): string =>
+  `There is no ${path} on ${host}: correct or remove it in the inventory, under \`after\`.`

@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals'
+import { noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { ActionError } from '../../common/failure.ts'
+import { firewallPorts } from './firewall.ts'
+
+test('a former host whose rules cannot be replaced may still let clients through', async () => {
+  const firewall = { path: '/etc/nftables.d/etcd.nft', reload: ['true'], clients: [] }
+  const demo = {
+    ...{ name: 'demo', members: {}, spares: ['h1'], after: { ...noAfterSteps, firewall } },
+    etcd: { h1: { address: '10.0.0.1', clientPort: 2379, peerPort: 2380 } },
+  }
+  const host = {
+    exec: async () => ({ code: 0, stdout: '+-\nformer rules', stderr: '' }),
+    job: async () => {
+      throw new ActionError('no such luck')
+    },
+  }
+  const context = {
+    ...{ inventory: { clusters: { demo } }, run: { key: 'run' }, step: 'rules', host: () => host },
+    signal: new AbortController().signal,
+  } as unknown as ActionContext
+  const action = firewallPorts.prepare({ cluster: 'demo', planned: true })
+  expect(await action.run(context)).toMatchObject({
+    hosts: [{ note: 'The host has no member, and may still let clients through: no such luck' }],
+  })
+})

@@ -1,0 +1,135 @@
+import { connect } from 'node:net'
+import { z } from 'zod'
+import { isLoopback } from '../../../dsl/util/address.ts'
+import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { editHostFile } from './edit.ts'
+import { readHostFile } from './host-file.ts'
+import { reachedMembers } from './members.ts'
+import { noRules, portRules } from './nftables.ts'
+import {
+  afterChange,
+  type ChangeOnHost,
+  ErrorForAllHosts,
+  forEachOf,
+  notConfigured,
+  outcome,
+} from './outcome.ts'
+import { oneCluster } from './preconditions.ts'
+import { sourcesOf } from './sources.ts'
+import { addressesSeenFrom } from '../../host/inspect/resolve.ts'
+
+export const firewallPorts = defineAction({
+  name: 'firewall.ports',
+  title: "let peers and clients through to etcd's ports",
+  doc: "Restricts access to etcd's ports on every member's host with a separate nftables table, as the inventory says under after.firewall. All hosts of the cluster, spares included, can reach the peer port and the client port, also from another address that they use for these connections. The clients in the inventory can reach the client port. Everybody else is blocked, also on ports that a container publishes. A host that has such rules and no member any more blocks all clients. The table never allows what other tables drop. If new rules block this worker from a client port that it could reach, they are reverted. Does nothing if the rules are right, or without after.firewall in the inventory.",
+  ...afterChange,
+  input: z.strictObject({
+    ...afterChange.input.shape,
+    planned: z
+      .boolean()
+      .default(false)
+      .describe('Use the members in the inventory, for a cluster that does not run yet'),
+    also: z.array(z.string()).default([]).describe('More addresses of peers, while they get new ones'),
+  }),
+  timeoutMs: 300_000,
+  preconditions: [oneCluster(({ after }) => after.firewall !== undefined)],
+  run: async (asked, context) => {
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const { firewall } = cluster.after
+    if (firewall === undefined) return notConfigured
+    const seats = asked.planned ? plannedSeats(cluster) : await seatsNow(cluster, context)
+    const peers = [...seats.peers, ...asked.also].filter((peer) => !isLoopback(peer))
+    const sources = await sourcesOf(cluster, peers, context)
+    const job: Job = { cluster, firewall, context, ...seats, peers: [...peers, ...sources] }
+    const done = await forEachOf(seats.hosts, (host) => ruleHost(job, host, true))
+    const others = Object.keys(cluster.etcd).filter((host) => !seats.hosts.includes(host))
+    for (const host of others) done.push(...(await closeFormer(job, host)))
+    return outcome(done)
+  },
+})
+
+interface Seats {
+  /** Hosts that have a member. */
+  readonly hosts: readonly string[]
+  /** Names or addresses of all possible peers. */
+  readonly peers: readonly string[]
+}
+
+interface Job extends Seats {
+  readonly cluster: Cluster
+  readonly firewall: NonNullable<AfterSteps['firewall']>
+  readonly context: ActionContext
+}
+
+function plannedSeats(cluster: Cluster): Seats {
+  return { hosts: Object.values(cluster.members), peers: placesOf(cluster) }
+}
+
+async function seatsNow(cluster: Cluster, context: ActionContext): Promise<Seats> {
+  const members = await reachedMembers(cluster, context)
+  const strangers = members.filter(({ host }) => host === undefined).flatMap((member) => member.peerAddresses)
+  return {
+    hosts: members.flatMap(({ host }) => (host === undefined ? [] : [host])),
+    peers: [...placesOf(cluster), ...strangers],
+  }
+}
+
+/** Returns the addresses of all hosts. Spares are included, because their connections are checked before they get a member. */
+function placesOf(cluster: Cluster): readonly string[] {
+  return Object.values(cluster.etcd).map(({ address }) => address)
+}
+
+async function ruleHost(job: Job, host: string, serves: boolean): Promise<ChangeOnHost> {
+  const { cluster, firewall, context } = job
+  const { path, reload, clients } = firewall
+  const layout = layoutOn(cluster, host)
+  const peers = await addressesSeenFrom(context.host(host), job.peers)
+  const text = portRules({
+    cluster: cluster.name,
+    serves,
+    peers,
+    clients,
+    clientPort: layout.clientPort,
+    peerPort: layout.peerPort,
+  })
+  const former = await readHostFile(context.host(host), { path })
+  const place = { host, path, create: true, check: ['nft', '-c', '-f'], reload }
+  const open = serves && former.text !== text && (await reaches(layout.address, layout.clientPort))
+  const change = await editHostFile(context, { ...place, edit: () => ({ ok: true, text }) })
+  if (!open || (await reaches(layout.address, layout.clientPort))) return change
+  const before = former.text ?? noRules(cluster.name)
+  await editHostFile(context, { ...place, edit: () => ({ ok: true, text: before }) })
+  throw new ErrorForAllHosts(
+    `The new rules blocked this worker from the client port ${layout.clientPort} of ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
+  )
+}
+
+/** Blocks clients on a host without a member, if it has rules. Only reports a host that cannot be reached. */
+async function closeFormer(job: Job, host: string): Promise<readonly ChangeOnHost[]> {
+  const { path } = job.firewall
+  try {
+    const { text } = await readHostFile(job.context.host(host), { path })
+    return text === undefined ? [] : [await ruleHost(job, host, false)]
+  } catch (error) {
+    if (!(error instanceof ActionError || error instanceof UnknownOutcomeError)) throw error
+    const note = `The host has no member, and may still let clients through: ${error.message}`
+    return [{ host, path, changed: false, note }]
+  }
+}
+
+/** Returns true if this worker can connect to a port. */
+function reaches(address: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host: address, port })
+    const end = (answer: boolean) => {
+      socket.destroy()
+      resolve(answer)
+    }
+    socket.setTimeout(3000, () => end(false))
+    socket.once('error', () => end(false))
+    socket.once('connect', () => end(true))
+  })
+}

@@ -1,0 +1,137 @@
+import { bareAddress, bracketed } from '../../../dsl/util/address.ts'
+import { type EditedText, notEdited } from './edited-text.ts'
+
+/** A server of a back end. */
+export interface Server {
+  readonly name: string
+  readonly address: string
+  readonly port: number
+}
+
+/**
+ * Edits an `haproxy.cfg` so that one back end (or `listen` section) has exactly the given servers. A `server` line belongs
+ * to the server with its name, else to the one with its address, and keeps its options. Lines without a server are
+ * removed. A new server gets the options of the first line that is not a backup. The rest of the file does not change.
+ * Pure and idempotent.
+ * Source: HAProxy's configuration manual, "server" and the keywords of sections.
+ */
+export function withServers(text: string, backend: string, servers: readonly Server[]): EditedText {
+  if (servers.length === 0) return notEdited('there is no member to send clients to')
+  const lines = text.split('\n')
+  const section = sectionOf(lines, backend)
+  if (section === undefined) return notEdited(`it has no back end "${backend}"`)
+  if (lines.slice(section.first, section.end).some((line) => /^\s*server-template\s/.test(line)))
+    return notEdited(`the back end "${backend}" finds its servers by a server-template`)
+  const present = serverLines(lines, section)
+  const owners = ownersOf(present, servers)
+  const model = present.find(({ parts }) => !/\sbackup(\s|$)/.test(parts[2])) ?? present[0]
+  const rewritten = new Map(
+    present.map((line) => {
+      const owner = owners.get(line)
+      return [line.index, owner === undefined ? undefined : pointedAt(line, owner)] as const
+    }),
+  )
+  const claimed = new Set(owners.values())
+  const added = servers.filter((server) => !claimed.has(server)).map((server) => lineFor(server, model))
+  const after = present.at(-1)?.index ?? lastUsed(lines, section)
+  return {
+    ok: true,
+    text: lines
+      .flatMap((line, index) => {
+        const now = rewritten.has(index) ? rewritten.get(index) : line
+        const kept = now === undefined ? [] : [now]
+        return index === after ? [...kept, ...added.map((each) => each + endOf(line))] : kept
+      })
+      .join('\n'),
+  }
+}
+
+interface Section {
+  readonly first: number
+  /** Index of the line after the section. */
+  readonly end: number
+}
+
+const sectionStart =
+  /^\s*(global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring|http-errors|fcgi-app|log-forward|crt-store|traces|acme|log-profile)\b/
+
+function sectionOf(lines: readonly string[], backend: string): Section | undefined {
+  const first = lines.findIndex((line) => {
+    const [, kind, name] = /^\s*(backend|listen)\s+([^\s#]+)/.exec(line) ?? []
+    return kind !== undefined && name === backend
+  })
+  if (first < 0) return undefined
+  const next = lines.findIndex((line, index) => index > first && sectionStart.test(line))
+  return { first, end: next < 0 ? lines.length : next }
+}
+
+interface ServerLine extends Server {
+  readonly index: number
+  /** The text before the name, between name and address, and after the address. */
+  readonly parts: readonly [string, string, string]
+}
+
+function serverLines(lines: readonly string[], { first, end }: Section): readonly ServerLine[] {
+  return lines.flatMap((line, index) => {
+    if (index <= first || index >= end) return []
+    const [, head, name, gap, at, tail] = /^(\s*server\s+)(\S+)(\s+)(\S+)(.*)$/s.exec(line) ?? []
+    if (head === undefined || name === undefined || gap === undefined || at === undefined) return []
+    const [, address, port] = /^(?:ipv[46]@)?(.*?)(?::(\d+))?$/.exec(at) ?? []
+    const server = { name, address: bareAddress(address ?? at), port: Number(port ?? 0) }
+    return [{ index, ...server, parts: [head, gap, tail ?? ''] as const }]
+  })
+}
+
+/** Matches lines with servers: first by name, so that no name appears twice, then by address. */
+function ownersOf(
+  present: readonly ServerLine[],
+  servers: readonly Server[],
+): ReadonlyMap<ServerLine, Server> {
+  const names = new Set(servers.map(({ name }) => name))
+  const firstOf = (server: Server, is: (line: ServerLine) => boolean) => {
+    const line = present.find(is)
+    return line === undefined ? [] : [[line, server] as const]
+  }
+  const byName = new Map(servers.flatMap((server) => firstOf(server, ({ name }) => name === server.name)))
+  const named = new Set(byName.values())
+  const byAddress = servers
+    .filter((server) => !named.has(server))
+    .flatMap((server) =>
+      firstOf(
+        server,
+        ({ name, address, port }) => !names.has(name) && address === server.address && port === server.port,
+      ),
+    )
+  return new Map([...byName, ...byAddress])
+}
+
+function pointedAt(line: ServerLine, { address, port }: Server): string {
+  const [head, gap, tail] = line.parts
+  return `${head}${line.name}${gap}${bracketed(address)}:${port}${tail}`
+}
+
+/** Returns the line for a new server. Without a model line it enables health checks, so that dead members get no clients. */
+function lineFor({ name, address, port }: Server, model: ServerLine | undefined): string {
+  const [head, gap, tail] = model?.parts ?? ['    server ', ' ', ' check']
+  return `${head}${name}${gap}${bracketed(address)}:${port}${shared(tail)}`
+}
+
+/** Returns the options of a line that another server can share: no comment, `id` or `cookie`. */
+function shared(tail: string): string {
+  return tail
+    .replace(/(^|\s)#.*$/s, '')
+    .replace(/\s(id|cookie)\s+\S+/g, '')
+    .trimEnd()
+}
+
+/** Returns the index of the last line in a section that is not empty or a comment. */
+function lastUsed(lines: readonly string[], { first, end }: Section): number {
+  return Math.max(
+    first,
+    lines.findLastIndex((line, index) => index < end && /^\s*[^\s#]/.test(line)),
+  )
+}
+
+function endOf(line: string): string {
+  return line.endsWith('\r') ? '\r' : ''
+}

@@ -1,0 +1,217 @@
+import { dirname, join } from 'node:path/posix'
+import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { keptManifest } from '../config/manifest-place.ts'
+import { podEnd } from '../managers/pod-end.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { until } from '../../common/until.ts'
+import {
+  chooseServers,
+  manifestWithServers,
+  securePortIn,
+  serversIn,
+  unitWithServers,
+} from './apiserver-flags.ts'
+import { apiServersOn, type ApiServer } from './apiserver-process.ts'
+import { editHostFile } from './edit.ts'
+import { markLoaded, readHostFile } from './host-file.ts'
+import { reachedMembers, type ReachedMember, serving } from './members.ts'
+import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
+import { oneCluster } from './preconditions.ts'
+
+export const kubeApiserver = defineAction({
+  name: 'kube.apiserver',
+  title: 'point the API servers at the members',
+  doc: "Updates the API servers in the inventory under after.kubeApiserver: sets --etcd-servers to the present voting members in static pod manifests, systemd units or environment files. Restarts each API server with the inventory's command; a kubelet restarts those in manifests by itself. Restarts the kubelet if it does not. Changes one API server after another, and waits until it accepts connections with the new servers. An API server that only uses the member on its own host does not change while that member exists. Does not change the rest of the file, and keeps the former file beside it. On hosts with static pods, an API server with its manifest beside that of etcd needs no entry in the inventory. Skips hosts under leftOut. Does nothing if file and process are right, or if there is no API server.",
+  ...afterChange,
+  timeoutMs: 30 * 60_000,
+  preconditions: [oneCluster(({ after }) => after.kubeApiserver.length > 0)],
+  run: async (asked, context) => {
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const { found, silent } = await besideStaticPods(cluster, context)
+    const files = [...cluster.after.kubeApiserver, ...found]
+    if (files.length === 0) return silent.length === 0 ? notConfigured : outcome([...silent])
+    const members = serving(await reachedMembers(cluster, context))
+    if (members.length === 0)
+      throw new ActionError(`${cluster.name} has no voting member for the API servers.`)
+    const done: ChangeOnHost[] = []
+    for (const file of files) {
+      const { host, path } = file
+      const isLeftOut = cluster.leftOut?.includes(host) === true
+      done.push(
+        isLeftOut
+          ? { host, path, changed: false, note: leftOutNote }
+          : await pointApiServer({ cluster, file, members, context }),
+      )
+    }
+    return outcome([...done, ...silent])
+  },
+})
+
+const leftOutNote =
+  'The cluster continued without this host. etcd-fence-returned updates its API server when it is back.'
+
+/**
+ * Returns the API servers of kubeadm's control planes that the inventory does not name. Hosts that do not answer are
+ * only reported, because they may be gone.
+ */
+async function besideStaticPods(
+  { etcd, after, leftOut = [] }: Cluster,
+  context: ActionContext,
+): Promise<{ readonly found: AfterSteps['kubeApiserver']; readonly silent: readonly ChangeOnHost[] }> {
+  const asked = await Promise.all(
+    Object.entries(etcd).map(async ([host, { service }]) => {
+      const isNamed = after.kubeApiserver.some((file) => file.host === host)
+      if (service.manager !== 'static-pod' || isNamed || leftOut.includes(host)) return []
+      const usual = join(dirname(service.manifest), 'kube-apiserver.yaml')
+      return [{ host, usual, ...(await attempt(() => findManifest(context, host, usual))) }]
+    }),
+  )
+  const hosts = asked.flat()
+  return {
+    found: hosts.flatMap((one) =>
+      'value' in one && one.value !== ''
+        ? [{ host: one.host, kind: 'manifest' as const, path: one.value }]
+        : [],
+    ),
+    silent: hosts.flatMap((one) =>
+      'why' in one
+        ? [
+            {
+              host: one.host,
+              path: one.usual,
+              changed: false,
+              note: `It is unknown whether an API server runs there: ${one.why}`,
+            },
+          ]
+        : [],
+    ),
+  }
+}
+
+/**
+ * Returns where a manifest is: in the kubelet's folder, or where it lies while the API server is stopped (`kubernetes.stop`).
+ * Returns "" if there is none.
+ */
+async function findManifest(context: ActionContext, host: string, path: string): Promise<string> {
+  const script = 'for file in "$@"; do [ ! -f "$file" ] || { echo "$file"; break; }; done'
+  const argv = ['sh', '-c', script, 'find', path, keptManifest(path)]
+  const { stdout } = await context.host(host).exec({ reads: true, argv, privileged: true })
+  return stdout.trim()
+}
+
+interface Job {
+  readonly cluster: Cluster
+  readonly file: AfterSteps['kubeApiserver'][number]
+  readonly members: readonly ReachedMember[]
+  readonly context: ActionContext
+}
+
+async function pointApiServer(job: Job): Promise<ChangeOnHost> {
+  const { file, members, context } = job
+  const { host, kind } = file
+  const path = (kind === 'manifest' && (await findManifest(context, host, file.path))) || file.path
+  const choose = chooseServers(members, host)
+  const place = { host, path, hidden: kind === 'manifest' }
+  const former = await readHostFile(context.host(host), place)
+  const port = securePortIn(former.text ?? '')
+  const isSeen = former.unloaded || (await apiServersAt(context, host, port)).length > 0
+  const willStart = isSeen || (kind === 'manifest' && path === file.path && (await hasKubelet(context, host)))
+  const change = await editHostFile(context, {
+    ...place,
+    edit: (now) => (kind === 'manifest' ? manifestWithServers(now, choose) : unitWithServers(now, choose)),
+    ...(kind === 'unit' && { reload: ['sh', '-c', reloadUnits] }),
+    loadsLater: willStart,
+  })
+  if (!isSeen && !(willStart && change.changed))
+    return { ...change, note: 'No API server runs there. It will read the file when it starts.' }
+  const { text = '', unloaded } = await readHostFile(context.host(host), place)
+  await untilItRuns(job, { port, wanted: serversIn(kind, text), former: serversIn(kind, former.text ?? '') })
+  if (unloaded) await markLoaded(context, place)
+  return { ...change, note: '' }
+}
+
+interface Servers {
+  /** The --secure-port, which distinguishes several API servers on one host. */
+  readonly port: string | undefined
+  /** Values of --etcd-servers in the new file. */
+  readonly wanted: readonly string[]
+  /** Values of --etcd-servers before this try. */
+  readonly former: readonly string[]
+}
+
+/** A kubelet starts an API server again and again that cannot reach its members, so at times there is no process. */
+async function hasKubelet(context: ActionContext, host: string): Promise<boolean> {
+  const argv = ['sh', '-c', 'cat /proc/[0-9]*/comm 2>/dev/null | grep -qx kubelet']
+  return (await context.host(host).exec({ reads: true, argv })).code === 0
+}
+
+async function apiServersAt(context: ActionContext, host: string, port: string | undefined) {
+  const all = await apiServersOn(context.host(host))
+  return all.filter((server) => port === undefined || server.port === port)
+}
+
+/** Restarts the API server if necessary, and waits until it runs with the settings in its file. */
+async function untilItRuns({ file, context }: Job, { port, wanted, former }: Servers): Promise<void> {
+  const running = await apiServersAt(context, file.host, port)
+  const own = running.filter(({ servers }) => wanted.includes(servers) || former.includes(servers))
+  const stale = own.filter(({ servers }) => !wanted.includes(servers))
+  if (own.length === 0 || stale.length > 0) await restart(file, context, stale.length > 0 ? stale : running)
+  const kubeletIsLateMs = Date.now() + startsWithinMs
+  await until(
+    async () => {
+      const now = await apiServersAt(context, file.host, port)
+      const isAbsent = !now.some(({ servers }) => wanted.includes(servers))
+      if (file.kind === 'manifest' && isAbsent && Date.now() > kubeletIsLateMs)
+        await restartKubelet(file.host, context)
+      const good = now.some(({ servers, answers }) => answers && wanted.includes(servers))
+      const gone = stale.every(
+        ({ pid, servers }) => !now.some((one) => one.pid === pid && one.servers === servers),
+      )
+      return good && gone ? true : undefined
+    },
+    {
+      timeoutMs: backWithinMs,
+      everyMs: 500,
+      signal: context.signal,
+      overdue: () =>
+        new ActionError(
+          `The API server on ${file.host} did not start with --etcd-servers=${wanted.join(' ')} within ${backWithinMs / 1000} s, although ${file.path} is changed. Find out why (crictl logs, journalctl), then retry. The API servers after it were not changed.`,
+        ),
+    },
+  )
+}
+
+/** A kubelet usually starts the new API server within seconds. */
+const startsWithinMs = 40_000
+
+/**
+ * Restarts the kubelet, once for each step. A kubelet that has not reached an API server since its own start does not end
+ * the former pod, and does not start the new one before that. With kubeadm, it asks the API server on its own host, which is
+ * the one that has to start.
+ * Source: kubernetes, pkg/kubelet/kubelet.go, `deletePod`, and pkg/kubelet/pod_workers.go, `allowStaticPodStart`.
+ */
+async function restartKubelet(host: string, context: ActionContext): Promise<void> {
+  const argv = ['sh', '-c', `${podEnd}restart_kubelet 2>/dev/null || true`]
+  await context.host(host).job(jobKey(context, `kubelet-${host}`), { argv }, { signal: context.signal })
+}
+
+/** A kubelet can need a minute to notice a new manifest, and an API server half a minute each to stop and to start. */
+const backWithinMs = 180_000
+
+/** Runs the restart command. Retries do not repeat it for the same processes, but always if no API server runs. */
+async function restart(
+  { host, restart: argv }: Job['file'],
+  context: ActionContext,
+  processes: readonly ApiServer[],
+): Promise<void> {
+  if (argv === undefined) return
+  const which = processes.length > 0 ? processes.map(({ pid }) => pid).join('-') : `none-${Date.now()}`
+  const key = jobKey(context, `restart-${which}`)
+  await context.host(host).job(key, { argv }, { signal: context.signal })
+}
+
+/** Makes systemd read changed units. Environment files do not need that. */
+const reloadUnits = `if command -v systemctl >/dev/null 2>&1 && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi`

@@ -1,0 +1,84 @@
+import { isLoopback } from '../../../dsl/util/address.ts'
+import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import type { EtcdMember, Membership } from '../client/answers.ts'
+import { RefusedError } from '../../common/failure.ts'
+import { everyMembership, hostOfPeer, quorumMembership } from '../client/membership.ts'
+
+/** A present member and the addresses by which others reach it. */
+export interface ReachedMember {
+  /** "" if it was added and never started. */
+  readonly name: string
+  readonly id: string
+  readonly isLearner: boolean
+  /** Its host in the inventory, found by its peer URL; missing if there is none. */
+  readonly host?: string
+  readonly address: string
+  readonly clientPort: number
+  readonly clientUrl: string
+  /** The addresses in its peer URLs. */
+  readonly peerAddresses: readonly string[]
+}
+
+/**
+ * Returns the present membership with the addresses of each member, sorted by name. Asks every host of the cluster,
+ * because members may have moved since the inventory was written. Throws `EtcdError` without a quorum, and `RefusedError`
+ * if the answers come from another cluster.
+ */
+export async function reachedMembers(
+  cluster: Cluster,
+  { cluster: etcdOf, signal }: Pick<ActionContext, 'cluster' | 'signal'>,
+): Promise<readonly ReachedMember[]> {
+  const etcd = etcdOf(cluster.name)
+  const answers = await everyMembership(etcd, etcd.hosts, { signal })
+  // Without an answer, the second call throws the reason, or succeeds because an election has ended.
+  const known = answers.length > 0 ? answers : [await quorumMembership(etcd, etcd.hosts, { signal })]
+  return ofThisCluster(cluster, known)
+    .members.map((member) => reached(cluster, member))
+    .toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
+}
+
+/** Returns the members that serve clients: no learners, and no members that never started. */
+export function serving(members: readonly ReachedMember[]): readonly ReachedMember[] {
+  return members.filter(({ name, isLearner }) => name !== '' && !isLearner)
+}
+
+/** Returns the answer from this cluster. Ignores answers from another cluster, such as one that uses a spare. Pure. */
+export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]): Membership {
+  const own = answers.filter(({ members }) =>
+    members.some((member) => hostOfPeer(cluster, member) !== undefined),
+  )
+  const ids = new Set(own.map(({ clusterId }) => clusterId))
+  const [first] = own
+  if (first !== undefined && ids.size === 1) return first
+  const seen = answers.map(({ clusterId }) => clusterId).join(', ')
+  throw new RefusedError(
+    first === undefined
+      ? `The hosts of ${cluster.name} belong to another cluster (${seen}): none of its peer URLs is in the inventory. Correct the inventory.`
+      : `The hosts of ${cluster.name} belong to several clusters (${[...ids].join(', ')}). Find out which is the right one, and correct the inventory.`,
+    { precondition: 'one-cluster' },
+  )
+}
+
+/** Returns the addresses of a member: those of its host in the inventory, else those that it advertises. Pure. */
+export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
+  const { name, id, isLearner, peerUrls } = member
+  const host = hostOfPeer(cluster, member)
+  const layout = cluster.etcd[host ?? '']
+  const peerAddresses = [...new Set(peerUrls.map(hostnameOf))]
+  const common = { name, id, isLearner, peerAddresses }
+  if (host !== undefined && layout !== undefined) {
+    const { address, clientPort } = layout
+    return { ...common, host, address, clientPort, clientUrl: clientUrl(layout) }
+  }
+  const url = member.clientUrls.find((each) => !isLoopback(hostnameOf(each))) ?? member.clientUrls[0] ?? ''
+  return { ...common, address: hostnameOf(url), clientPort: portOf(url), clientUrl: url.replace(/\/$/, '') }
+}
+
+function hostnameOf(url: string): string {
+  return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : ''
+}
+
+function portOf(url: string): number {
+  return URL.canParse(url) ? Number(new URL(url).port) : 0
+}

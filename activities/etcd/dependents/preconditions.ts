@@ -1,0 +1,65 @@
+import { dirname } from 'node:path/posix'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { everyMembership } from '../client/membership.ts'
+import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
+import { missingFile } from './edit.ts'
+import { readHostFile } from './host-file.ts'
+import { ofThisCluster } from './members.ts'
+
+type Input = { readonly cluster: string }
+
+/** Returns the precondition that the members belong to the cluster, for an action that the inventory may not ask for. */
+export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precondition<Input> => ({
+  name: 'one-cluster',
+  requires: 'The members that answer belong to one cluster, which has a peer URL from the inventory.',
+  inputs: ['cluster'],
+  establishedBy: ['service.stop', 'etcd.member.update', 'inventory.address', 'inventory.scheme'],
+  check: async ({ cluster: name }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    if (!isConfigured(cluster)) return yes
+    const etcd = context.cluster(name)
+    const answers = await everyMembership(etcd, etcd.hosts, { signal: context.signal })
+    try {
+      if (answers.length > 0) ofThisCluster(cluster, answers)
+      return yes
+    } catch (error) {
+      if (error instanceof RefusedError) return no(error.message)
+      throw error
+    }
+  },
+})
+
+interface DependentFile {
+  readonly host: string
+  readonly path: string
+  /** Set if the action creates a missing file. */
+  readonly create?: true
+}
+
+/** Returns the precondition that a file of another system can be replaced. One host does not hold up the others. */
+export const fileReplaceable = (
+  filesOf: (cluster: Cluster) => readonly DependentFile[],
+): Precondition<Input> => ({
+  name: 'file-replaceable',
+  requires: 'At least one of the files that the inventory names can be read and replaced.',
+  inputs: ['cluster'],
+  check: async ({ cluster }, context) => {
+    const files = filesOf(clusterNamed(context.inventory, cluster))
+    const answers = await Promise.all(files.map((file) => checkFile(file, context)))
+    return answers.some(({ is }) => is === 'yes') ? yes : allOf(answers)
+  },
+})
+
+async function checkFile({ host, path, create }: DependentFile, context: ActionContext): Promise<Answer> {
+  const remote = context.host(host)
+  const seen = await attempt(() =>
+    Promise.all([readHostFile(remote, { path }), checkHostNeeds(remote, { writable: [dirname(path)] })]),
+  )
+  if ('why' in seen) return unknown(seen.why)
+  const [{ text }, needs] = seen.value
+  return text === undefined && !create ? no(missingFile(host, path)) : needs
+}

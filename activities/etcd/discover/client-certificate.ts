@@ -1,0 +1,94 @@
+import { posix } from 'node:path'
+import { certificatesIn, isSignedBy } from '../../host/inspect/judge-certificate.ts'
+import type { SeenCluster } from './clusters.ts'
+import type { EtcdOnHost, Wanted } from './etcd-on-host.ts'
+import type { HostLook } from './host-look.ts'
+
+/** A certificate on a host with which clients of its etcd can log in. */
+export interface ClientCertificate {
+  readonly ca: string
+  readonly caText: string
+  /** True if etcd accepts only clients with a certificate. */
+  readonly isNeeded: boolean
+  /** Missing if none is needed or none was found. */
+  readonly own?: OwnCertificate
+}
+
+interface OwnCertificate {
+  readonly cert: string
+  readonly certText: string
+  readonly key: string
+  /** True if it is also valid for servers, as the certificate of a member is. */
+  readonly forServers: boolean
+}
+
+/** Returns the usual directories of client certificates: that of etcd's own, and the one above, as kubeadm has it. */
+export function certificateDirectories({ settings }: EtcdOnHost): readonly Wanted[] {
+  const files = ['trusted-ca-file', 'cert-file'].flatMap((flag) => settings.get(flag) || [])
+  const directories = files.flatMap((path) => {
+    const directory = posix.dirname(path)
+    return directory.endsWith('/pki/etcd') ? [directory, posix.dirname(directory)] : [directory]
+  })
+  return [
+    ...[...new Set(directories)].map((path) => ['certificates', path] as const),
+    ...files.map((path) => ['file', path] as const),
+  ]
+}
+
+/** A client certificate with the host on which it lies. */
+export interface CertificateOnHost extends ClientCertificate {
+  readonly host: string
+}
+
+/** Chooses a client certificate for a cluster on one of its hosts. */
+export function certificateFor({ seats }: SeenCluster, nowMs: number): CertificateOnHost | undefined {
+  const found = seats.flatMap(({ host, etcd }) => {
+    const certificate = host && etcd && clientCertificate(host.look, etcd, nowMs)
+    return certificate ? [{ ...certificate, host: host.name }] : []
+  })
+  return found.find(({ own }) => own !== undefined) ?? found[0]
+}
+
+const clientUse = '1.3.6.1.5.5.7.3.2'
+const serverUse = '1.3.6.1.5.5.7.3.1'
+
+/**
+ * Chooses a certificate for clients that etcd's authority has signed, preferably one that is for clients only. Never
+ * chooses an authority. Undefined if etcd has no authority for clients, as without TLS.
+ */
+export function clientCertificate(
+  look: HostLook,
+  { settings }: EtcdOnHost,
+  nowMs: number,
+): ClientCertificate | undefined {
+  const ca = settings.get('trusted-ca-file') ?? ''
+  const caText = look.files.get(ca)
+  if (caText === undefined || certificatesIn(caText).length === 0) return undefined
+  if (!/^(1|t|true)$/i.test(settings.get('client-cert-auth') ?? '')) return { ca, caText, isNeeded: false }
+  const keys = new Set([...look.keys.values()].flat())
+  const found = [...look.files].flatMap(([cert, certText]) => {
+    const [certificate] = certificatesIn(certText)
+    const key = keyOf(cert).find((path) => keys.has(path))
+    if (certificate === undefined || key === undefined || certificate.ca) return []
+    const uses: readonly string[] | undefined = certificate.keyUsage
+    const isValid = Date.parse(certificate.validTo) > nowMs && (uses?.includes(clientUse) ?? true)
+    return isValid && isSignedBy(certText, caText)
+      ? [{ cert, certText, key, forServers: uses?.includes(serverUse) ?? true }]
+      : []
+  })
+  // The authority's own directory has kubeadm's certificate for health checks, and the one above that of API servers.
+  const ranks = ({ cert, forServers }: OwnCertificate) => [
+    forServers,
+    !/client|admin/.test(posix.basename(cert)),
+    posix.dirname(cert) !== posix.dirname(ca),
+  ]
+  const rank = (own: OwnCertificate) => Number(ranks(own).map(Number).join(''))
+  const [own] = found.toSorted((one, other) => rank(one) - rank(other) || one.cert.localeCompare(other.cert))
+  return { ca, caText, isNeeded: true, ...(own && { own }) }
+}
+
+/** Key files by the usual names: `a.crt` with `a.key`, and `a.pem` with `a-key.pem`, as kubespray writes them. */
+function keyOf(certificate: string): readonly string[] {
+  const stem = certificate.replace(/\.[a-z]+$/, '')
+  return [`${stem}.key`, `${stem}-key.pem`, `${stem}.key.pem`]
+}

@@ -1,0 +1,191 @@
+import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { ActionError, attempt, InputError } from '../../common/failure.ts'
+import { turns } from '../../common/turns.ts'
+import { type Answered, askHost } from './ask-host.ts'
+import { type AskedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
+import { type Discovery, discoveryOf } from './discovery.ts'
+import { logIn, type Trust } from './log-in.ts'
+import { freeName, knownHost } from './names.ts'
+import type { Silent } from './remarks.ts'
+import { type GivenSsh, parseTarget, type Way, wayTo } from './ssh-target.ts'
+
+export interface DiscoverOptions {
+  /** Hosts as a person names them: `[USER@]ADDRESS[:PORT]`, or a host of the inventory. */
+  readonly hosts: readonly string[]
+  /** The present inventory. Its settings are used for its hosts. */
+  readonly inventory: Pick<Inventory, 'hosts' | 'clusters'>
+  /** SSH settings for all other hosts. */
+  readonly ssh: GivenSsh
+  /** Writes the path of a key or a known_hosts file as the inventory does. */
+  readonly shown: (path: string) => string
+  /** The name of the cluster, if there is only one. */
+  readonly cluster?: string | undefined
+  readonly trust: Trust
+  readonly onProgress: (line: string) => void
+}
+
+/** A discovery whose connections are still open. */
+export interface OpenDiscovery extends Discovery {
+  /** Reads a file on one of its hosts. Throws `ActionError` if that fails. */
+  read(host: string, path: string): Promise<string>
+  close(): Promise<void>
+}
+
+/** A cluster of etcd has seldom more than seven members, so this is enough for many clusters at once. */
+const mostHosts = 100
+
+/**
+ * Asks hosts for the etcd members that run there, asks the members for the others, and then their hosts too. Changes
+ * nothing. Throws `InputError` for an invalid host, and `ActionError` if no host answers.
+ */
+export async function discover(options: DiscoverOptions): Promise<OpenDiscovery> {
+  if (options.hosts.length > mostHosts)
+    throw new InputError(
+      `At most ${mostHosts} hosts can be named at once, and these are ${options.hosts.length}.`,
+    )
+  const inTurn = turns()
+  // Questions of several hosts must not mix.
+  const asking: Asking = { ...options, trust: (unknown) => inTurn(() => options.trust(unknown)), silent: [] }
+  const users = usersOf(options.hosts)
+  const named = await Promise.all(options.hosts.map((host, at) => wayOf(options, host, users[at])))
+  const hosts: NamedHost[] = []
+  try {
+    await askAll(asking, hosts, named, true)
+    if (hosts.length === 0) throw new ActionError(asking.silent.map(({ why }) => why).join('\n'))
+    for (let next = othersOf(asking, hosts); next.length > 0; next = othersOf(asking, hosts))
+      await askAll(asking, hosts, next, false)
+    return {
+      ...discoveryOf({ ...options, hosts, silent: asking.silent, nowMs: Date.now() }),
+      read: async (name, path) => {
+        const host = hosts.find((each) => each.name === name)
+        if (host === undefined) throw new InputError(`${name} has not been asked.`)
+        return host.session.read('cat -- "$1"', path)
+      },
+      close: () => closeAll(hosts),
+    }
+  } catch (error) {
+    await closeAll(hosts)
+    throw error
+  }
+}
+
+/** Returns the user of each host: its own, or that of the host before it, so that `ops@h1 h2` works. */
+function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
+  let user: string | undefined
+  return hosts.map((host) => (user = /^([^@\s]+)@/.exec(host)?.[1] ?? user))
+}
+
+interface Asking extends DiscoverOptions {
+  /** Hosts that did not answer. */
+  readonly silent: Silent[]
+}
+
+/** A host that has answered, by its name in the inventory. */
+export interface NamedHost extends Answered, AskedHost {
+  readonly address: string
+  /** True if the person has named it. */
+  readonly named: boolean
+}
+
+async function closeAll(hosts: readonly NamedHost[]): Promise<void> {
+  await Promise.all(hosts.map(({ session }) => session.close()))
+}
+
+async function wayOf(
+  { inventory, ssh }: DiscoverOptions,
+  text: string,
+  user: string | undefined,
+): Promise<Way> {
+  const own = Object.hasOwn(inventory.hosts, text) ? inventory.hosts[text] : undefined
+  if (own) return knownWay(inventory, own)
+  const target = parseTarget(text)
+  const way = await wayTo({ ...target, ...(user !== undefined && { user }) }, ssh)
+  const known = knownHost(inventory, [target.address, way.host.address], way.host.ssh.port)
+  return known && target.user === undefined ? knownWay(inventory, known) : withVia(inventory, way)
+}
+
+const knownWay = ({ hosts }: DiscoverOptions['inventory'], host: Host): Way => ({
+  host,
+  identities: [host.ssh.identity],
+  via: hosts,
+})
+
+/** The hosts of the inventory may be on the way to others, by `defaults.ssh.via`. */
+const withVia = ({ hosts }: DiscoverOptions['inventory'], way: Way): Way => ({
+  ...way,
+  via: { ...hosts, ...way.via },
+})
+
+async function askAll(
+  asking: Asking,
+  hosts: NamedHost[],
+  ways: readonly Way[],
+  named: boolean,
+): Promise<void> {
+  const answers = await Promise.all(
+    ways.map(async (way) => {
+      asking.onProgress(`asking ${way.host.ssh.user}@${way.host.address} …`)
+      const answer = await attempt(async () => {
+        const session = await logIn(way, asking.trust)
+        try {
+          return await askHost(session)
+        } catch (error) {
+          await session.close()
+          throw error
+        }
+      })
+      if ('value' in answer) return [answer.value]
+      asking.silent.push({ host: way.host, via: way.via, why: answer.why })
+      return []
+    }),
+  )
+  for (const answered of answers.flat()) {
+    // The same host may be named twice, by its name and by its address.
+    if (hosts.some((host) => isSame(host, answered))) await answered.session.close()
+    else hosts.push({ ...answered, named, name: nameOf(asking, hosts, answered) })
+  }
+}
+
+function isSame(one: Answered, other: Answered): boolean {
+  const machine = ({ session, look, host }: Answered) =>
+    JSON.stringify([session.ownName, look.addresses, host.ssh.port])
+  return machine(one) === machine(other)
+}
+
+function nameOf(
+  { inventory }: Asking,
+  hosts: readonly NamedHost[],
+  { host, look, session }: Answered,
+): string {
+  const known =
+    knownHost(inventory, [host.address], host.ssh.port) ??
+    knownHost(
+      inventory,
+      look.addresses.filter((address) => !/^(127\.|172\.17\.|::1$)/.test(address)),
+      host.ssh.port,
+    )
+  if (known && !hosts.some(({ name }) => name === known.name)) return known.name
+  const taken = new Set([...Object.keys(inventory.hosts), ...hosts.map(({ name }) => name)])
+  return freeName([session.ownName, host.name], taken)
+}
+
+/** Returns the ways to hosts of members that have not been asked. They are reached like the host that named them. */
+function othersOf({ inventory, silent }: Asking, hosts: readonly NamedHost[]): readonly Way[] {
+  const tried = new Set(silent.map(({ host }) => host.address))
+  const [model] = hosts
+  if (model === undefined || hosts.length + silent.length >= mostHosts) return []
+  const addresses = clustersOf(hosts).flatMap(({ seats }) =>
+    seats.flatMap(({ member: { peerUrls }, host }) =>
+      host === undefined ? peerUrls.slice(0, 1).map(hostnameOf) : [],
+    ),
+  )
+  const unknown = [...new Set(addresses)].filter(
+    (address) => address !== '' && !tried.has(address) && !hosts.some((host) => isAt(host, address)),
+  )
+  return unknown.slice(0, mostHosts - hosts.length - silent.length).map((address) => {
+    const known = knownHost(inventory, [address], undefined)
+    if (known) return knownWay(inventory, known)
+    const host = { ...model.host, name: address.replace(/[^A-Za-z0-9._-]+/g, '-'), address }
+    return { host, identities: [host.ssh.identity], via: model.session.via }
+  })
+}

@@ -1,0 +1,148 @@
+import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
+import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
+import { type AskedHost, byName, clustersOf, type Seat, type SeenCluster } from './clusters.ts'
+import { addressOf, drawCluster, managersOf, type ToldValue } from './draw-cluster.ts'
+import { hostNames } from './host-entries.ts'
+import { clusterNames, freeName } from './names.ts'
+import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
+import type { Remark } from './told.ts'
+
+/** Everything that hosts and members told. */
+export interface Discovery {
+  readonly found: FoundInventory
+  readonly values: readonly ToldValue[]
+  readonly remarks: readonly Remark[]
+  /** A client certificate for each cluster with TLS, by the cluster's name. */
+  readonly certificates: Readonly<Record<string, CertificateOnHost>>
+  /** The reason why this is not enough for an inventory, as a sentence; "" if it is. */
+  readonly obstacle: string
+}
+
+interface Answers {
+  readonly hosts: readonly (AskedHost & {
+    readonly host: Host
+    /** True if the person has named it. */
+    readonly named: boolean
+    readonly session: { readonly via: Readonly<Record<string, Host>> }
+  })[]
+  readonly silent: readonly Silent[]
+  readonly inventory: Pick<Inventory, 'hosts' | 'clusters'>
+  /** Writes the path of a file on this machine as the inventory does. */
+  readonly shown: (path: string) => string
+  /** The name for a new cluster. */
+  readonly cluster?: string | undefined
+  readonly nowMs: number
+}
+
+/** Describes what was found in the words of an inventory. Pure. */
+export function discoveryOf(answers: Answers): Discovery {
+  const { hosts, silent, nowMs } = answers
+  const clusters = clustersOf(hosts)
+  const names = clusterNames(clusters, answers.inventory, answers.cluster)
+  const absent = absentHosts(answers, clusters)
+  const described = new Set(
+    Object.values(answers.inventory.clusters).flatMap(({ etcd }) => Object.keys(etcd)),
+  )
+  const absentNames = [...absent.values()].map(([name]) => name)
+  const entries = hostNames(clusters, answers.inventory, [...hosts.map(({ name }) => name), ...absentNames])
+  const around = { hosts, absent, entries, takesSpares: clusters.length === 1, described }
+  const drawn = clusters.map((cluster, at) => {
+    const certificate = certificateFor(cluster, nowMs)
+    return { cluster, name: names[at] ?? 'etcd', certificate, ...drawCluster(cluster, around) }
+  })
+  return {
+    found: {
+      hosts: hostEntries(answers, [...absent.values()], entries),
+      clusters: Object.fromEntries(drawn.map(({ name, found }) => [name, found])),
+    },
+    values: drawn.flatMap(({ values }) => values),
+    remarks: [
+      ...drawn.flatMap(({ cluster, name, certificate }) => clusterRemarks(name, cluster, certificate)),
+      ...silentRemarks(silent, new Set([...absent.values()].map(([, host]) => host))),
+      ...hostRemarks({ hosts, clusters, bare: bareSpares(hosts, described, drawn) }),
+    ],
+    certificates: Object.fromEntries(
+      drawn.flatMap(({ name, certificate }) => (certificate ? [[name, certificate] as const] : [])),
+    ),
+    obstacle: obstacleIn(clusters),
+  }
+}
+
+function obstacleIn(clusters: readonly SeenCluster[]): string {
+  if (clusters.length === 0) return 'No etcd was found on these hosts.'
+  // Without the membership, other members may be missing.
+  const guessed = clusters.filter(({ certain }) => !certain).flatMap(({ seats }) => seats)
+  const hidden = guessed.find(({ etcd }) => etcd?.process?.directory === '')?.host?.name
+  return hidden === undefined
+    ? ''
+    : `The members are not known, because this user may not look at etcd on ${hidden}. Log in as root, or let the user run sudo without a password.`
+}
+
+type Entry = readonly [name: string, host: Host]
+
+/** Returns the hosts of members that did not answer, with the names that they get. */
+function absentHosts(
+  { hosts, silent, inventory }: Answers,
+  clusters: readonly SeenCluster[],
+): ReadonlyMap<Seat, Entry> {
+  const taken = new Set(hosts.map(({ name }) => name))
+  const seats = clusters.flatMap((cluster) => cluster.seats).filter(({ host }) => host === undefined)
+  return new Map(
+    seats.flatMap((seat) => {
+      const host = silent.find((each) => each.host.address === addressOf(seat))?.host
+      if (host === undefined) return []
+      const isKnown = Object.hasOwn(inventory.hosts, host.name) && !taken.has(host.name)
+      const name = isKnown ? host.name : freeName([seat.member.name, host.name], taken)
+      taken.add(name)
+      return [[seat, [name, host]] as const]
+    }),
+  )
+}
+
+/** Returns all hosts for the inventory, also those that this machine connects through. */
+function hostEntries(
+  { hosts, silent, shown }: Answers,
+  absent: readonly Entry[],
+  entries: ReadonlyMap<Seat, string>,
+): FoundInventory['hosts'] {
+  const reached = [...hosts.map(({ host, session: { via } }) => ({ host, via })), ...silent]
+  const used = new Set(reached.map(({ host }) => host.ssh.via))
+  const jumps = reached.flatMap(({ via }) => Object.values(via)).filter(({ name }) => used.has(name))
+  const all = [
+    ...jumps.map((host) => [host.name, host] as const),
+    ...absent,
+    ...hosts.map(({ name, host }) => [name, host] as const),
+    ...hosts.flatMap((asked) =>
+      [...entries].filter(([seat]) => seat.host === asked).map(([, name]) => [name, asked.host] as const),
+    ),
+  ]
+  return Object.fromEntries(
+    all
+      .toSorted(([one], [other]) => byName(one, other))
+      .map(([name, host]) => [name, hostEntry(host, shown)]),
+  )
+}
+
+function hostEntry({ address, workDir, ssh }: Host, shown: Answers['shown']): FoundHost {
+  const { identity, knownHosts, via, ...others } = ssh
+  const files = { identity: shown(identity), knownHosts: shown(knownHosts) }
+  return {
+    address,
+    ssh: { ...others, ...files, ...(via !== undefined && { via }) },
+    ...(workDir !== '/var/lib/quorate' && { workDir }),
+  }
+}
+
+/** Returns new spares on which nothing starts etcd. The kubelet needs nothing there: a run writes the manifest. */
+function bareSpares(
+  hosts: Answers['hosts'],
+  described: ReadonlySet<string>,
+  drawn: readonly { readonly cluster: SeenCluster; readonly found: FoundInventory['clusters'][string] }[],
+): ReadonlySet<string> {
+  const bare = new Set(hosts.flatMap(({ name, etcds }) => (etcds.length === 0 ? [name] : [])))
+  const spares = drawn.flatMap(({ cluster, found }) =>
+    managersOf(cluster).has('static-pod') ? [] : found.spares,
+  )
+  return new Set(spares.filter((name) => bare.has(name) && !described.has(name)))
+}

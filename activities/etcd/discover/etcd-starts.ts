@@ -1,0 +1,110 @@
+import type { Values } from '../../../dsl/util/json.ts'
+import { attemptSettings, type ConfigText } from './config-texts.ts'
+import type { Container, HostLook, Process, Unit } from './host-look.ts'
+
+/** Something on a host that starts an etcd. */
+export interface EtcdStart {
+  /** Its name in a sentence, such as `the unit etcd.service`. */
+  readonly from: string
+  /** `service` of the inventory. */
+  readonly service: Values
+  /** The texts that may set something, the ones that win last. */
+  readonly texts: readonly ConfigText[]
+  /** The arguments and variables of a container. */
+  readonly started?: Pick<Process, 'words' | 'variables'>
+  /** Pairs of a directory of the host and the path under which etcd sees it. */
+  readonly mounts: Container['mounts']
+  /** True if it has started the process. */
+  readonly owns: (process: Process) => boolean
+}
+
+/** Finds everything that starts an etcd on a host, whether it runs or not. */
+export function etcdStarts(look: HostLook): readonly EtcdStart[] {
+  const units = look.units.flatMap((unit) => unitStart(look, unit))
+  const wrapped = new Set(units.flatMap(({ container }) => (container === undefined ? [] : [container])))
+  const containers = look.containers.filter(({ name, words }) => !wrapped.has(name) && runsEtcd(words))
+  return [...podStarts(look), ...containers.map(containerStart), ...runStarts(look), ...units]
+}
+
+const runsEtcd = (words: readonly string[]): boolean => words.some((word) => /(^|\/)etcd$/.test(word))
+
+function unitStart(look: HostLook, unit: Unit): readonly (EtcdStart & { readonly container?: string })[] {
+  const { name, fragment, dropIns, environmentFiles } = unit
+  const textOf = (path: string) => look.files.get(path) ?? ''
+  const all = [fragment, ...dropIns].map(textOf).join('\n')
+  // Kubespray can run etcd by a unit that creates a container at each start.
+  const container = /\brun\s/.test(all)
+    ? look.containers.find((each) => runsEtcd(each.words) && all.includes(`--name=${each.name} `))
+    : undefined
+  if (container === undefined && attemptSettings('unit', all) === undefined) return []
+  const withStart = dropIns.findLast((path) => /^\s*ExecStart=\S/m.test(textOf(path))) ?? fragment
+  return [
+    {
+      from: `the unit ${name}`,
+      service: { manager: 'systemd', unit: name },
+      texts: [
+        { format: 'unit', path: withStart, text: all },
+        ...environmentFiles.map((path): ConfigText => ({ format: 'environment', path, text: textOf(path) })),
+      ],
+      mounts: container?.mounts ?? [],
+      owns: ({ groups }) =>
+        groups.some(
+          (group) => group.endsWith(`/${name}`) || (container !== undefined && group.includes(container.id)),
+        ),
+      ...(container && { container: container.name }),
+    },
+  ]
+}
+
+function containerStart({ name, id, words, variables, mounts, compose }: Container): EtcdStart {
+  return {
+    from: compose === '' ? `the container ${name}` : `the container ${name} of ${compose}`,
+    service: { manager: 'docker', container: name },
+    texts: [],
+    started: { words: words.slice(words.findIndex((word) => /(^|\/)etcd$/.test(word))), variables },
+    mounts,
+    owns: ({ groups }) => groups.some((group) => group.includes(id)),
+  }
+}
+
+/** The manifest of kubeadm is the default of the manager. Source: kubeadm, `constants.GetStaticPodFilepath`. */
+const usualManifest = '/etc/kubernetes/manifests/etcd.yaml'
+
+function podStarts({ manifests }: HostLook): readonly EtcdStart[] {
+  return [...manifests].flatMap(([path, text]) => {
+    // RKE2 writes its manifests anew.
+    if (path.startsWith('/var/lib/rancher/')) return []
+    const settings = attemptSettings('manifest', text)
+    if (settings === undefined) return []
+    const name = settings.get('name')?.value
+    return [
+      {
+        from: `the static pod ${path}`,
+        service: { manager: 'static-pod', ...(path !== usualManifest && { manifest: path }) },
+        texts: [{ format: 'manifest', path, text }],
+        mounts: [],
+        owns: ({ container, words }) =>
+          container &&
+          words.some(
+            (word, at) => word === `--name=${name}` || (word === name && words[at - 1] === '--name'),
+          ),
+      },
+    ]
+  })
+}
+
+function runStarts({ runs, real }: HostLook): readonly EtcdStart[] {
+  return [...runs].flatMap(([path, text]) => {
+    if (attemptSettings('script', text) === undefined) return []
+    const directory = path.replace(/\/run$/, '')
+    return [
+      {
+        from: `the service directory ${directory}`,
+        service: { manager: 'supervise', directory },
+        texts: [{ format: 'script', path, text }],
+        mounts: [],
+        owns: ({ supervised }) => supervised === directory || supervised === real.get(directory),
+      },
+    ]
+  })
+}

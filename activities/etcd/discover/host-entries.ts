@@ -1,0 +1,50 @@
+import type { Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Seat, SeenCluster } from './clusters.ts'
+import { freeName } from './names.ts'
+
+/**
+ * Names the host of each member whose machine has answered. A host of the inventory runs one member of a cluster, so a
+ * machine with several members gets an entry for each. Entries that the inventory has are kept. Pure.
+ */
+export function hostNames(
+  clusters: readonly SeenCluster[],
+  inventory: Pick<Inventory, 'hosts' | 'clusters'>,
+  used: Iterable<string>,
+): ReadonlyMap<Seat, string> {
+  const taken = new Set([...used, ...Object.keys(inventory.hosts)])
+  const names = new Map<Seat, string>()
+  for (const { seats } of clusters) {
+    const here = new Set<string>()
+    const give = (seat: Seat, name: string | undefined): void => {
+      if (name === undefined || here.has(name) || names.has(seat)) return
+      names.set(seat, name)
+      here.add(name)
+      taken.add(name)
+    }
+    const started = seats.filter(({ member }) => member.name !== '')
+    for (const seat of started) give(seat, knownEntry(inventory, seat))
+    for (const seat of started) give(seat, seat.host?.name)
+    for (const seat of started)
+      if (seat.host) give(seat, freeName([seat.host.name, `${seat.host.name}-${seat.member.name}`], taken))
+  }
+  return names
+}
+
+/** Returns the host that the inventory has for a member, if that is the machine on which it was found. */
+function knownEntry(
+  { hosts, clusters }: Pick<Inventory, 'hosts' | 'clusters'>,
+  { member, host }: Seat,
+): string | undefined {
+  const found = host && Object.hasOwn(hosts, host.name) ? hosts[host.name] : undefined
+  if (host === undefined || found === undefined) return undefined
+  return Object.values(clusters)
+    .flatMap(({ members }) => Object.entries(members))
+    .filter(([name]) => name === member.name)
+    .map(([, on]) => hosts[on])
+    .find(
+      (entry) =>
+        entry?.ssh.port === found.ssh.port &&
+        entry.ssh.via === found.ssh.via &&
+        entry.address === found.address,
+    )?.name
+}

@@ -1,0 +1,82 @@
+import { z } from 'zod'
+import { isLoopback } from '../../../dsl/util/address.ts'
+import { jsonIn } from '../../common/as-json.ts'
+import type { EtcdOnHost } from './etcd-on-host.ts'
+import { type Part, partsOf } from './host-look.ts'
+
+export interface FoundMember {
+  /** "" for a member that was added and never started. */
+  readonly name: string
+  readonly peerUrls: readonly string[]
+  readonly clientUrls: readonly string[]
+  readonly learner: boolean
+}
+
+export interface FoundMembership {
+  readonly members: readonly FoundMember[]
+  /** True if etcd itself has told it; false if it is only what a setting says. */
+  readonly certain: boolean
+}
+
+/** The arguments of `membersScript` for a running etcd. */
+export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
+  const file = (flag: string) => settings.get(flag) ?? ''
+  const listening = urlsOf(settings.get('listen-client-urls'))
+  // A member may advertise an address on which it does not listen.
+  const onlyLocal = listening.length > 0 && listening.every(isLocal)
+  const [client = ''] = onlyLocal ? listening : urlsOf(settings.get('advertise-client-urls'))
+  const [peer = ''] = urlsOf(settings.get('initial-advertise-peer-urls'))
+  const files = ['trusted-ca-file', 'cert-file', 'key-file']
+  const peerFiles = ['peer-trusted-ca-file', 'peer-cert-file', 'peer-key-file']
+  return [client, peer, ...files.map(file), ...peerFiles.map(file)]
+}
+
+const isLocal = (url: string): boolean => URL.canParse(url) && isLoopback(new URL(url).hostname)
+
+export const urlsOf = (list: string | undefined): readonly string[] =>
+  (list ?? '').split(',').flatMap((url) => (url.trim() === '' ? [] : [url.trim()]))
+
+/** Reads the answer of `membersScript`. Undefined if the member did not answer. */
+export function membershipIn(output: string): FoundMembership | undefined {
+  const answers = partsOf(output).flatMap((part) => membersOf(part) ?? [])
+  return answers.length === 0 ? undefined : { members: answers, certain: true }
+}
+
+const json = z.array(
+  z.object({
+    name: z.string().default(''),
+    peerURLs: z.array(z.string()),
+    clientURLs: z.array(z.string()).nullish(),
+    isLearner: z.boolean().default(false),
+  }),
+)
+
+/** Source: etcd 3.4 to 3.7, `makeMemberListTable` in etcdctl, and the JSON names of `membership.Member`. */
+function membersOf([kind, , text]: Part): readonly FoundMember[] | undefined {
+  if (kind === 'json')
+    return json.safeParse(jsonIn(text)).data?.map(({ name, peerURLs, clientURLs, isLearner }) => ({
+      ...{ name, peerUrls: peerURLs, clientUrls: clientURLs ?? [], learner: isLearner },
+    }))
+  if (kind !== 'lines') return undefined
+  return text.split('\n').flatMap((line) => {
+    const [id = '', , name = '', peers, clients, learner] = line.split(', ')
+    if (!/^[0-9a-f]+$/.test(id)) return []
+    return [{ name, peerUrls: urlsOf(peers), clientUrls: urlsOf(clients), learner: learner === 'true' }]
+  })
+}
+
+/** Returns the membership that the settings of an etcd name. It may be older than the present one. */
+export function membershipWritten({ settings }: EtcdOnHost): FoundMembership {
+  const pairs = urlsOf(settings.get('initial-cluster')).map((pair) => /^([^=]*)=(.*)$/.exec(pair) ?? [])
+  const names = [...new Set(pairs.flatMap(([, name]) => (name === undefined ? [] : [name])))]
+  const own = settings.get('name')
+  return {
+    certain: false,
+    members: names.map((name) => ({
+      name,
+      peerUrls: pairs.flatMap(([, of, url]) => (of === name && url !== undefined ? [url] : [])),
+      clientUrls: name === own ? urlsOf(settings.get('advertise-client-urls')) : [],
+      learner: false,
+    })),
+  }
+}

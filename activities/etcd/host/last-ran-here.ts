@@ -1,0 +1,76 @@
+import { z } from 'zod'
+import type { RunIdentity } from '../../../workflows/contract/ports.ts'
+import { jsonIn } from '../../common/as-json.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { compareLogEnds, dataDirectories, logEnd } from './data-directories.ts'
+import { newestSegment } from './scripts.ts'
+import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { type DataPlace, logOf } from '../../host/files/names.ts'
+import type { Identity } from './wal-head.ts'
+
+/**
+ * A note on a host says that a run stopped the member there, and in which state its log was. With the note, the run may
+ * start the member again with the same data while another host is unreachable and might hold a copy. Without it, a host
+ * that fails between the stop and the start would keep the member down, and the quorum may need it.
+ */
+interface Note extends Identity {
+  readonly run: string
+}
+
+/** Returns the arguments of `note_stop` for the member whose data is in a directory. */
+export function noteStopWords(host: RemoteHost, place: DataPlace, note: Note): readonly string[] {
+  return [lastRanNote(host, place.dataDir), JSON.stringify(note).slice(0, -1), logOf(place)]
+}
+
+/**
+ * The shell function `log_state LOG` prints the name, the size and the time of the newest segment. etcd writes to it at
+ * each start. If the file system knows only full seconds, the function also counts the bytes.
+ */
+const logState = String.raw`${newestSegment}
+log_state() {
+  newest_in "$1"
+  [ -n "$newest" ] || return 1
+  state=$(TZ=UTC0 stat -c '%s %y' "$newest" 2>/dev/null || stat -f '%z %Fm' "$newest" 2>/dev/null)
+  case $state in *.*[1-9]*) ;; *) state="$state $(LC_ALL=C tr -d '\000' <"$newest" | wc -c)" ;; esac
+  echo "$(basename -- "$newest") $state"
+}
+`
+
+/** The shell function `note_stop FILE NOTE LOG` writes the note. Without it, a start is only more careful. */
+export const noteStop = String.raw`${logState}
+note_stop() {
+  state=$(log_state "$3") || return 0
+  (umask 077; printf '%s,"log":"%s"}\n' "$2" "$state" >"$1.new") && mv -f "$1.new" "$1"
+  return 0
+}
+`
+
+/** Returns true if the run stopped the member on this host and its data has not changed since. */
+export async function lastRanHere(
+  host: RemoteHost,
+  place: DataPlace,
+  run: Pick<RunIdentity, 'key'>,
+): Promise<boolean> {
+  const text = await textOnHost(host, lastRanNote(host, place.dataDir))
+  const noted = noteFormat.safeParse(jsonIn(text ?? '')).data
+  if (noted?.run !== run.key) return false
+  const { inPlace } = await dataDirectories(host, place)
+  if (!inPlace?.identity || inPlace.open !== 'no') return false
+  const { memberId, clusterId } = inPlace.identity
+  if (memberId !== noted.memberId || clusterId !== noted.clusterId) return false
+  if ('end' in noted) return compareLogEnds(await logEnd(host, inPlace.log), noted.end) === 0
+  const argv = ['sh', '-c', `${logState}log_state "$1"`, 'sh', inPlace.log]
+  return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim() === noted.log
+}
+
+/** Returns the path of the note. `dir.setAside` deletes the note, because it describes the data that it renames. */
+export function lastRanNote({ workDir }: Pick<RemoteHost, 'workDir'>, dataDir: string): string {
+  return `${workDir}/stopped${dataDir.replaceAll('/', '_')}`
+}
+
+const whose = { run: z.string(), memberId: z.string(), clusterId: z.string() }
+const noteFormat = z.union([
+  z.strictObject({ ...whose, log: z.string() }),
+  // Released versions counted the bytes of the newest segment.
+  z.strictObject({ ...whose, end: z.strictObject({ segment: z.string(), written: z.number() }) }),
+])

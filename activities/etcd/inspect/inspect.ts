@@ -1,0 +1,102 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { clusterNamed, hostOfMember, layoutOn } from '../../common/look-up.ts'
+import type { AlarmKind } from '../client/answers.ts'
+import { assess } from './assess.ts'
+import type { CallOptions } from '../client/channel.ts'
+import type { EtcdCluster } from '../client/cluster.ts'
+import { findStrays } from './common-view.ts'
+import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
+import { type Inspection, inspection } from './inspection.ts'
+import { withData } from './judge-data.ts'
+import { freshHashes, type Voter } from './recent-hashes.ts'
+import { supposedInspection } from './supposed-inspection.ts'
+import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+
+export const inspect = defineAction({
+  name: 'etcd.inspect',
+  title: 'look at every member',
+  doc: 'Asks every member of a cluster for its status, the membership, alarms and the hash of its keys, and reads through the quorum. Compares the answers with each other and with the inventory, and reports each difference as a sentence. Changes nothing, so it can be used as a gate.',
+  effect: 'read',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster to inspect'),
+    at: z
+      .record(z.string(), z.string())
+      .default({})
+      .describe(
+        'Hosts by member name, for members that are expected on another host than in the inventory, as during a move. A member with the host "" has left, and a new name may then take its place',
+      ),
+    maxLag: z.int().min(0).default(100).describe('The largest lag of a healthy member, in log entries'),
+    hash: z
+      .boolean()
+      .default(true)
+      .describe(
+        'Also compare the keys of all members. This reads the whole store of each member, one member at a time',
+      ),
+    tolerate: z
+      .array(z.enum(['NOSPACE']))
+      .default([])
+      .describe(
+        'Alarms that do not make a member unhealthy, for runbooks that fix their cause. They are listed nevertheless',
+      ),
+  }),
+  output: inspection,
+  example: { cluster: 'demo', at: { 'etcd-1': 'host-4' } },
+  complete: supposedInspection,
+  run: ({ cluster, ...asked }, context) =>
+    inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
+      ...asked,
+      compare: (voters) => freshHashes(context, cluster, voters),
+      signal: context.signal,
+    }),
+})
+
+interface Asked extends CallOptions {
+  readonly at?: Seating
+  readonly maxLag?: number
+  readonly hash?: boolean
+  readonly tolerate?: readonly AlarmKind[]
+  /** Compares the hashes. By default the result is not kept for the guards. */
+  readonly compare?: (voters: readonly Voter[]) => Promise<HashVerdict>
+}
+
+/** Inspects a cluster. Throws `InputError` if `at` contains an unknown member or host. */
+export async function inspectCluster(
+  cluster: Cluster,
+  etcd: EtcdCluster,
+  asked: Asked = {},
+): Promise<Inspection> {
+  const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
+  for (const [member, host] of Object.entries(at)) {
+    if (host === '' || !Object.values(at).includes('')) hostOfMember(cluster, member)
+    if (host !== '') layoutOn(cluster, host)
+  }
+  // Members do not answer at the same moment, so the one that answers last makes the others look behind. Repeated calls
+  // use open connections and answer almost together.
+  const look = async () => {
+    let seats = await sweep(cluster, etcd, at, options)
+    for (let again = 0; again < 2 && widestLag(withoutStrays(seats)) > maxLag; again++)
+      seats = await sweepStatus(seats, etcd, options)
+    return seats
+  }
+  const judged = { cluster, at, maxLag, tolerate }
+  const seats = await look()
+  if (!hash) return assess({ ...judged, seats })
+  const startMs = performance.now()
+  const voters = withoutStrays(seats).flatMap(({ member, host, status }) =>
+    status && !status.isLearner ? [{ member, host, id: status.memberId }] : [],
+  )
+  const held = await (compare?.(voters) ?? compareHashes(etcd, voters, options))
+  const long = performance.now() - startMs > freshMs
+  return withData(assess({ ...judged, seats: long ? await look() : seats }), held)
+}
+
+function withoutStrays(seats: readonly SeatFacts[]): readonly SeatFacts[] {
+  const { strays } = findStrays(seats)
+  return seats.filter(({ member }) => !strays.includes(member))
+}
+
+/** If comparing the keys takes longer than this, the members are asked again, because one may have failed meanwhile. */
+const freshMs = 500

@@ -1,0 +1,129 @@
+import { z } from 'zod'
+import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
+import type { Alarm } from '../client/answers.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import { servingEndpoint } from '../client/membership.ts'
+import { unlessProblems } from '../../common/answer.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
+import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
+import { until } from '../../common/until.ts'
+import { judgeDisarm } from './judge-disarm.ts'
+import { quotaBytesOf } from './quota.ts'
+
+interface Asked {
+  readonly cluster: string
+  readonly member?: string | undefined
+  readonly gone: boolean
+  readonly atMost: number
+}
+
+const causeGone: Precondition<Asked> = {
+  name: 'alarm-cause-gone',
+  requires: 'No database is near its quota, and a member with the alarm CORRUPT is gone.',
+  inputs: ['cluster', 'member', 'gone', 'atMost'],
+  establishedBy: [
+    ...['etcd.compact', 'etcd.defragment', 'etcd.member.remove', 'etcd.member.withdraw'],
+    ...['service.start', 'service.startTogether', 'service.restart'],
+  ],
+  onAnyHost: true,
+  check: async (asked, context) => unlessProblems((await judgeAlarms(asked, context)).refused),
+}
+
+export const alarmDisarm = defineAction({
+  name: 'etcd.alarm.disarm',
+  title: 'disarm the alarms whose cause is gone',
+  doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that is gone, and only if all others hold the same keys. Refuses while the corrupt member exists, because it must be replaced. Waits until every member that answers reports the alarms as disarmed.',
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    member: z.string().optional().describe('Only the alarms of this member'),
+    gone: z
+      .boolean()
+      .default(false)
+      .describe('Only CORRUPT alarms of members that are gone, such as after a removal by hand'),
+    atMost: z
+      .number()
+      .gt(0)
+      .max(1)
+      .default(0.9)
+      .describe('The largest part of its quota that a database may use when NOSPACE is disarmed'),
+  }),
+  output: z.strictObject({
+    disarmed: z.array(z.string()).describe('The disarmed alarms, such as "NOSPACE on etcd-1"'),
+  }),
+  example: { cluster: 'demo' },
+  preconditions: [causeGone],
+  run: async (asked, context) => {
+    const { cluster: name } = asked
+    const cluster = clusterNamed(context.inventory, name)
+    const options = { signal: context.signal }
+    const { endpoint, members, disarm, refused } = await judgeAlarms(asked, context)
+    if (refused.length > 0) throw new RefusedError(refused.join(' '), { precondition: 'alarm-cause-gone' })
+    for (const alarm of disarm) await endpoint.disarm(alarm, options)
+    await untilDisarmed(context, { name, hosts: Object.values(cluster.members), alarms: disarm })
+    return {
+      disarmed: disarm
+        .map(
+          ({ kind, memberId }) =>
+            `${kind} on ${members.find((each) => each.id === memberId)?.name ?? `the member with ID ${memberId}, which is gone`}`,
+        )
+        .toSorted(),
+    }
+  },
+})
+
+async function judgeAlarms({ cluster: name, member, gone, atMost }: Asked, context: ActionContext) {
+  const cluster = clusterNamed(context.inventory, name)
+  const only = member === undefined ? undefined : hostOfMember(cluster, member)
+  const options = { signal: context.signal }
+  const endpoint = await servingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+  const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
+  if (raised.length === 0) return { endpoint, members: [], disarm: [], refused: [] }
+  const hash = raised.some(({ kind }) => kind === 'CORRUPT')
+  const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
+  const members = await Promise.all(
+    seen.members
+      .filter(({ id }) => id !== '')
+      .map(async (view) => ({
+        id: view.id,
+        name: view.name,
+        host: view.host,
+        sizeBytes: view.dbSizeBytes,
+        quotaBytes: await quotaBytesOf(context, cluster, view),
+      })),
+  )
+  const id = members.find(({ host }) => host === only)?.id
+  const own = only === undefined ? raised : raised.filter(({ memberId }) => memberId === id)
+  const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)
+  const alarms = gone ? own.filter((alarm) => alarm.kind === 'CORRUPT' && !isMember(alarm)) : own
+  const agree = seen.comparable && seen.agree
+  return { endpoint, members, ...judgeDisarm({ alarms, members, agree, atMost }) }
+}
+
+interface Disarmed {
+  readonly name: string
+  readonly hosts: readonly string[]
+  readonly alarms: readonly Alarm[]
+}
+
+/** Waits until no member that answers lists the alarms. Each member keeps its own list. */
+async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Disarmed): Promise<void> {
+  const isRaised = async () => {
+    const lists = await Promise.allSettled(
+      hosts.map((host) => context.cluster(name).endpoint(host).alarms({ signal: context.signal })),
+    )
+    const raised = lists.flatMap((list) => (list.status === 'fulfilled' ? list.value : []))
+    return raised.some(({ kind, memberId }) =>
+      alarms.some((alarm) => alarm.kind === kind && alarm.memberId === memberId),
+    )
+  }
+  await until(async () => ((await isRaised()) ? undefined : true), {
+    timeoutMs: 10_000,
+    signal: context.signal,
+    overdue: () =>
+      new ActionError(
+        `Members of ${name} still report alarms 10 s after they were disarmed, or have raised them again. Check the sizes of the databases (etcd-inspect).`,
+      ),
+  })
+}

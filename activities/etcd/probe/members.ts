@@ -1,0 +1,40 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterStatus, MemberStatus } from '../../../dsl/inventory/member-status.ts'
+
+/** Polls the state of every member until `signal` aborts, and reports each result. */
+export async function watchMembers(
+  look: () => Promise<readonly MemberStatus[]>,
+  signal: AbortSignal,
+  report: (sight: ClusterStatus) => void,
+): Promise<void> {
+  const unreachableSince = new Map<string, number>()
+  while (!signal.aborted) {
+    try {
+      const members = await look()
+      const atMs = Date.now()
+      if (!signal.aborted) report({ atMs, members: withSilence(members, unreachableSince, atMs) })
+    } catch {
+      // The next look may succeed. For example, the inventory is invalid for a moment while it is edited.
+    }
+    await sleep(everyMs, undefined, { signal }).catch(() => undefined)
+  }
+}
+
+const everyMs = 1500
+
+/** Adds to each silent member since when it is silent. */
+function withSilence(
+  members: readonly MemberStatus[],
+  unreachableSince: Map<string, number>,
+  atMs: number,
+): readonly MemberStatus[] {
+  return members.map((member) => {
+    if (member.reachable) {
+      unreachableSince.delete(member.name)
+      return member
+    }
+    const unreachableSinceMs = unreachableSince.get(member.name) ?? atMs
+    unreachableSince.set(member.name, unreachableSinceMs)
+    return { ...member, unreachableSinceMs }
+  })
+}

@@ -1,0 +1,111 @@
+import {
+  type RequestStats,
+  type Availability,
+  unavailableFromMs,
+} from '../../../dsl/inventory/availability.ts'
+
+export type RequestKind = 'writes' | 'reads'
+
+/**
+ * Counts requests and measures gaps: times when no request was acknowledged. A gap begins with the first request after
+ * an acknowledgement and ends with the next acknowledgement. The time before the first acknowledgement
+ * is a gap only if a request failed in it, because the first connection may be slow.
+ */
+export interface Meter {
+  asked(kind: RequestKind, atMs: number): void
+  acknowledged(kind: RequestKind, atMs: number): void
+  failed(kind: RequestKind, reason: string, message: string): void
+  /** Excludes a time without measurements from gaps. */
+  missed(fromMs: number, toMs: number): void
+  /** Returns the availability until `atMs`, with a gap that has not ended yet. */
+  figures(atMs: number): Availability
+  /** Returns the length of the current gap. */
+  waitingMs(atMs: number): number
+}
+
+/**
+ * Makes a meter. `before` is the result of an earlier probe of the same run. The time since then counts as not
+ * measured.
+ */
+export function createMeter(cluster: string, startMs: number, before?: Availability): Meter {
+  const kinds = { writes: createCounter(before?.writes), reads: createCounter(before?.reads) }
+  const sinceMs = before?.sinceMs ?? startMs
+  let notMeasuredMs = before === undefined ? 0 : before.notMeasuredMs + Math.max(0, startMs - before.untilMs)
+  return {
+    asked: (kind, atMs) => kinds[kind].asked(atMs),
+    acknowledged: (kind, atMs) => kinds[kind].acknowledged(atMs),
+    failed: (kind, reason, message) => kinds[kind].failed(reason, message),
+    missed(fromMs, toMs) {
+      notMeasuredMs += toMs - fromMs
+      kinds.writes.missed(toMs - fromMs)
+      kinds.reads.missed(toMs - fromMs)
+    },
+    figures: (atMs) => ({
+      cluster,
+      sinceMs,
+      untilMs: atMs,
+      notMeasuredMs,
+      writes: kinds.writes.figures(atMs),
+      reads: kinds.reads.figures(atMs),
+    }),
+    waitingMs: (atMs) => Math.max(kinds.writes.waitingMs(atMs), kinds.reads.waitingMs(atMs)),
+  }
+}
+
+interface Gap {
+  readonly atMs: number
+  /** The part of the gap without measurements. */
+  readonly missedMs: number
+}
+
+function createCounter(before: RequestStats | undefined) {
+  let acknowledged = before?.acknowledged ?? 0
+  let firstMs = before?.firstMs
+  let longest = { ms: before?.longestGapMs ?? 0, atMs: before?.longestGapAtMs }
+  let unavailableMs = before?.unavailableMs ?? 0
+  let refusal = before?.refusal
+  let open: Gap | undefined
+  const failed = new Map(Object.entries(before?.failed ?? {}))
+  const lengthOf = ({ atMs, missedMs }: Gap, now: number) => Math.max(0, now - atMs - missedMs)
+  const longer = (gap: Gap, now: number) =>
+    lengthOf(gap, now) > longest.ms ? { ms: lengthOf(gap, now), atMs: gap.atMs } : longest
+  const outage = (gap: Gap, now: number) => (lengthOf(gap, now) > unavailableFromMs ? lengthOf(gap, now) : 0)
+  const isConnecting = (): boolean => firstMs === undefined && failed.size === 0
+
+  return {
+    asked(atMs: number): void {
+      open ??= { atMs, missedMs: 0 }
+    },
+    acknowledged(atMs: number): void {
+      if (isConnecting()) open = undefined
+      acknowledged++
+      firstMs ??= atMs
+      refusal = undefined
+      if (open === undefined) return
+      longest = longer(open, atMs)
+      unavailableMs += outage(open, atMs)
+      open = undefined
+    },
+    failed(reason: string, message: string): void {
+      if (firstMs === undefined) refusal = message
+      failed.set(reason, (failed.get(reason) ?? 0) + 1)
+    },
+    missed(ms: number): void {
+      if (open !== undefined) open = { ...open, missedMs: open.missedMs + ms }
+    },
+    waitingMs: (atMs: number): number => (open === undefined ? 0 : lengthOf(open, atMs)),
+    figures(now: number): RequestStats {
+      const gap = isConnecting() ? undefined : open
+      const { ms, atMs } = gap === undefined ? longest : longer(gap, now)
+      return {
+        acknowledged,
+        failed: Object.fromEntries(failed),
+        ...(firstMs !== undefined && { firstMs }),
+        longestGapMs: ms,
+        ...(atMs !== undefined && { longestGapAtMs: atMs }),
+        unavailableMs: unavailableMs + (gap === undefined ? 0 : outage(gap, now)),
+        ...(refusal !== undefined && { refusal }),
+      }
+    },
+  }
+}

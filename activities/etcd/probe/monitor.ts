@@ -1,0 +1,91 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { NewEvent } from '../../../audit/record/event.ts'
+import { type Availability, availabilityIn } from '../../../dsl/inventory/availability.ts'
+import { type ClusterStatus, clusterStatusIn } from '../../../dsl/inventory/member-status.ts'
+import type { Json } from '../../../dsl/program/program.ts'
+import type { MonitorDetails, MonitorRequest } from '../../../workflows/contract/ports.ts'
+import { type Environment, ownHostsOf } from '../../engine/action/environment.ts'
+import { readingContext } from '../../engine/execute/reading-context.ts'
+import { createEtcdPool } from '../client/pool.ts'
+import { asJson } from '../../common/as-json.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import type { MonitorContext } from './context.ts'
+import { watchMembers } from './members.ts'
+import { startProbe } from './probe.ts'
+
+export interface MonitorAttempt {
+  /** Aborts when the run is over, and when the worker stops. */
+  readonly signal: AbortSignal
+  /** Returns true if another attempt will follow. Then the probe's key stays. */
+  readonly continues: () => boolean
+  /** The details of the last heartbeat of the attempt before. */
+  readonly said: Json | undefined
+  heartbeat(details: Json): void
+}
+
+/**
+ * Runs beside a run until it is over. The activity `quorate.watch` reports the state of the members. The activity
+ * `quorate.probe` also measures the availability, and returns it.
+ */
+export async function monitorCluster(
+  request: MonitorRequest,
+  environment: Environment,
+  attempt: MonitorAttempt,
+): Promise<Availability | null> {
+  const { cluster: name, run, probe } = request
+  const pool = createEtcdPool(ownHostsOf(environment))
+  const clusterNow = async () => clusterNamed(await environment.inventory(), name)
+  const context: MonitorContext = { pool, signal: attempt.signal, clusterNow }
+  let sight: ClusterStatus | undefined = clusterStatusIn(attempt.said)
+  const measuring = probe
+    ? startProbe({
+        ...context,
+        cluster: name,
+        run: run.id,
+        before: availabilityIn(attempt.said) ?? request.before,
+      })
+    : undefined
+  const look = async () =>
+    (await readingContext({ ...environment, etcd: pool }, { run }, attempt.signal)).members(name)
+  const watching = watchMembers(look, attempt.signal, (latest) => (sight = latest))
+  try {
+    while (!attempt.signal.aborted) {
+      attempt.heartbeat(asJson(detailsOf(sight, measuring?.figures())))
+      await sleep(1000, undefined, { signal: attempt.signal }).catch(() => undefined)
+    }
+    const availability = await measuring?.stop({ tidy: !attempt.continues() })
+    attempt.heartbeat(asJson(detailsOf(sight, availability)))
+    if (attempt.continues()) throw attempt.signal.reason
+    if (availability === undefined) return null
+    await recordMeasured(environment, request, availability)
+    return availability
+  } finally {
+    await watching
+    pool.close()
+  }
+}
+
+/** Records the availability. Ignores errors of the record, because the event at the end of the run contains it too. */
+async function recordMeasured(
+  { record }: Environment,
+  { run }: MonitorRequest,
+  availability: Availability,
+): Promise<void> {
+  const event: NewEvent = {
+    run: run.key,
+    workflow: run.id,
+    id: 'run.measured',
+    at: new Date().toISOString(),
+    name: 'run.measured',
+    data: { availability: asJson(availability) },
+  }
+  await record.append([event]).catch(() => undefined)
+}
+
+function detailsOf(sight: ClusterStatus | undefined, availability: Availability | undefined): MonitorDetails {
+  return {
+    atMs: sight?.atMs ?? Date.now(),
+    ...(sight !== undefined && { members: sight.members }),
+    ...(availability !== undefined && { availability }),
+  }
+}

@@ -1,0 +1,135 @@
+// The probe sends requests at fixed times, so that a slow member does not delay the others.
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Availability } from '../../../dsl/inventory/availability.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdEndpoint } from '../client/cluster.ts'
+import { EtcdError } from '../client/errors.ts'
+import type { MonitorContext } from './context.ts'
+import { createMeter, type RequestKind } from './meter.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+
+export interface ProbeOptions extends MonitorContext {
+  readonly cluster: string
+  /** The ID of the run. The probe writes the key `quorate/probe/RUN`. */
+  readonly run: string
+  readonly before: Availability | undefined
+}
+
+export interface Probe {
+  figures(): Availability
+  /** Waits for the last requests. With `tidy`, deletes the key. Never throws. */
+  stop(options: { readonly tidy: boolean }): Promise<Availability>
+}
+
+/**
+ * Measures the availability until `signal` aborts. Writes one reserved key and reads it through the quorum, using the
+ * members in turn. Counts errors, and stops if it has no permission for the key.
+ */
+export function startProbe(options: ProbeOptions): Probe {
+  const { cluster, run, before, signal, pool, clusterNow } = options
+  const key = Buffer.from(`${keyPrefix}${run}`)
+  const meter = createMeter(cluster, Date.now(), before)
+  const pending = new Map<string, Promise<void>>()
+  let endpoints: readonly EtcdEndpoint[] = []
+  let stopped: string | undefined
+  let written = before?.writes.acknowledged ?? 0
+  const nextIndex = { writes: 0, reads: 1 }
+  const isOver = (): boolean => signal.aborted || stopped !== undefined
+
+  const send = async (kind: RequestKind, endpoint: EtcdEndpoint): Promise<void> => {
+    meter.asked(kind, Date.now())
+    try {
+      if (kind === 'reads') await endpoint.key(key, 0, limits)
+      else await endpoint.put(key, Buffer.from(new Date().toISOString()), limits)
+      meter.acknowledged(kind, Date.now())
+      if (kind === 'writes') written++
+    } catch (error) {
+      const code = error instanceof EtcdError ? error.code : 'other'
+      const message = messageOf(error).slice(0, longestMessage)
+      if (forbidden.has(code)) stopped ??= message
+      else meter.failed(kind, code, message)
+    }
+  }
+  const sendNext = (kind: RequestKind): void => {
+    const next = nextIndex[kind] % endpoints.length
+    const inTurn = [...endpoints.slice(next), ...endpoints.slice(0, next)]
+    const endpoint = inTurn.find(({ host }) => !pending.has(`${kind} ${host}`))
+    if (endpoint === undefined) return
+    nextIndex[kind] = endpoints.indexOf(endpoint) + 1
+    const name = `${kind} ${endpoint.host}`
+    pending.set(
+      name,
+      send(kind, endpoint).finally(() => void pending.delete(name)),
+    )
+  }
+  const followInventory = async (): Promise<void> => {
+    while (!isOver()) {
+      endpoints = await clusterNow().then(
+        (now) => membersOf(now).map((host) => pool.cluster(now).endpoint(host)),
+        // Keeps the members while the inventory is invalid.
+        () => endpoints,
+      )
+      await sleep(inventoryEveryMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+  const sendRequests = async (): Promise<void> => {
+    let dueMs = Date.now()
+    while (!isOver()) {
+      const now = Date.now()
+      if (now - dueMs > longestDelayMs) meter.missed(dueMs, now)
+      sendNext('writes')
+      sendNext('reads')
+      const everyMs = written < briskWrites || meter.waitingMs(now) > paceMs ? paceMs : slowPaceMs
+      dueMs = Math.max(now, Date.now()) + everyMs
+      await sleep(everyMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+  const loops = Promise.all([followInventory(), sendRequests()])
+  const figures = (): Availability => ({
+    ...meter.figures(Date.now()),
+    ...(stopped !== undefined && { stopped }),
+  })
+
+  return {
+    figures,
+    async stop({ tidy }) {
+      await loops
+      const last = figures()
+      await Promise.all(pending.values())
+      if (tidy) await removeThrough(endpoints, key)
+      return last
+    },
+  }
+}
+
+/** Deletes the key through the first member that accepts the request. Ignores errors, because the key does no harm. */
+async function removeThrough(endpoints: readonly EtcdEndpoint[], key: Uint8Array): Promise<void> {
+  for (const endpoint of endpoints) {
+    try {
+      await endpoint.remove(key, limits)
+      return
+    } catch {
+      // Tries the next member.
+    }
+  }
+}
+
+const membersOf = ({ members, etcd }: Cluster): readonly string[] =>
+  [...new Set(Object.values(members))].filter((host) => Object.hasOwn(etcd, host))
+
+/** Errors after which every further request would fail too. */
+const forbidden: ReadonlySet<string> = new Set(['permissionDenied', 'notAuthenticated', 'wrongPassword'])
+
+/** The prefix reserved for Quorate's keys. */
+const keyPrefix = 'quorate/probe/'
+const limits = { timeoutMs: 1000 }
+const paceMs = 50
+/**
+ * After this many writes, about one hour, the probe slows down to one per second, because etcd keeps every revision.
+ */
+const briskWrites = 72_000
+const slowPaceMs = 1000
+/** If the loop is late by more than this, the worker was too busy to measure. */
+const longestDelayMs = 250
+const inventoryEveryMs = 1000
+const longestMessage = 300

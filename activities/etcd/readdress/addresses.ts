@@ -1,0 +1,96 @@
+import { isIP } from 'node:net'
+import { bareAddress, bracketed, comparable } from '../../../dsl/util/address.ts'
+
+export interface NewAddresses {
+  /** New addresses by host. */
+  readonly addresses: Readonly<Record<string, string>>
+  /** Errors in the texts, one sentence each. */
+  readonly problems: readonly string[]
+}
+
+interface Known {
+  /** The hosts with a member. */
+  readonly hosts: readonly string[]
+  /** The present addresses by host, spares included. */
+  readonly present: Readonly<Record<string, string>>
+}
+
+/** Parses `HOST=ADDRESS` texts. Pure. */
+export function readAddresses(texts: readonly string[], { hosts, present }: Known): NewAddresses {
+  const addresses: Record<string, string> = {}
+  const problems: string[] = []
+  for (const text of texts) {
+    const [, host = '', given = ''] = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/.exec(text) ?? []
+    const address = bareAddress(given)
+    const holder = Object.keys(present).find((other) => other !== host && present[other] === address)
+    const again = Object.keys(addresses).find((other) => addresses[other] === address)
+    if (host === '')
+      problems.push(`"${text}" is not an address of a host: write HOST=ADDRESS, such as h1=10.1.0.1.`)
+    else if (!hosts.includes(host))
+      problems.push(
+        `${host} has no member, so its address only needs a change in the inventory. The hosts with members are ${hosts.join(', ')}.`,
+      )
+    else if (isIP(address) === 0)
+      problems.push(`The new address of ${host} must be an IP address, and "${given}" is none.`)
+    else if (Object.hasOwn(addresses, host)) problems.push(`${host} is given twice.`)
+    else if (holder !== undefined) problems.push(`${address} is the address of ${holder} in the inventory.`)
+    else if (again !== undefined) problems.push(`${address} is given for ${again} and for ${host}.`)
+    else addresses[host] = address
+  }
+  return { addresses, problems }
+}
+
+/** Changed settings by flag. */
+export type Settings = Readonly<Record<string, string>>
+
+interface Readdressed {
+  /** etcd's present settings on the host. */
+  readonly present: ReadonlyMap<string, string>
+  readonly former: string
+  readonly next: string
+  /** The new address of every host by its former one. */
+  readonly all: ReadonlyMap<string, string>
+}
+
+/**
+ * Returns the settings of etcd with the new address of its host. With `both`, etcd also listens on the former one. Settings
+ * that stay as they are are left out. Pure.
+ */
+export function readdressed({ present, former, next, all }: Readdressed, both = false): Settings {
+  const own = new Map([[former, both ? [next, former] : [next]]])
+  const others = new Map([...all].map(([from, to]) => [from, [to]] as const))
+  const changes = flags.flatMap(({ flag, of }) => {
+    const value = present.get(flag)
+    if (value === undefined) return []
+    const changed = withHosts(value, of === 'listen' ? own : others)
+    return changed === comparable(value) ? [] : [[flag, changed] as const]
+  })
+  return Object.fromEntries(changes)
+}
+
+/** etcd's settings with addresses of members. Source: etcd's configuration flags. */
+const flags: readonly { readonly flag: string; readonly of: 'listen' | 'members' }[] = [
+  { flag: 'listen-peer-urls', of: 'listen' },
+  { flag: 'listen-client-urls', of: 'listen' },
+  { flag: 'listen-client-http-urls', of: 'listen' },
+  { flag: 'listen-metrics-urls', of: 'listen' },
+  { flag: 'initial-advertise-peer-urls', of: 'members' },
+  { flag: 'advertise-client-urls', of: 'members' },
+  { flag: 'initial-cluster', of: 'members' },
+]
+
+/** Replaces the hosts in a list of URLs or of `NAME=URL`. A host with several replacements gets as many URLs. */
+function withHosts(list: string, hosts: ReadonlyMap<string, readonly string[]>): string {
+  const urls = comparable(list)
+    .split(',')
+    .flatMap((url) => {
+      const [, head = '', host = '', port = ''] = /^(.*:\/\/)(\[[^\]]*\]|[^:/]*)(.*)$/.exec(url) ?? []
+      const replaced = hosts.get(bareAddress(host))
+      return replaced === undefined ? [url] : replaced.map((each) => `${head}${bracketed(each)}${port}`)
+    })
+  return [...new Set(urls)].join(',')
+}
+
+/** Returns the hosts in a list of URLs. */
+export const hostsOfUrls = (list = ''): readonly string[] =>
+  list.split(',').flatMap((url) => (URL.canParse(url) ? [bareAddress(new URL(url).hostname)] : []))

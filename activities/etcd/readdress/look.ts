@@ -1,0 +1,119 @@
+import { isIP } from 'node:net'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { attempt } from '../../common/failure.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { ifAnswered } from '../client/errors.ts'
+import { type PeerMember, peerMembership } from '../config/peer-membership.ts'
+import { settingsAsWritten } from '../config/settings-on-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { hostsOfUrls } from './addresses.ts'
+
+/** A cluster whose hosts get new addresses. */
+export interface Places {
+  readonly context: ActionContext
+  readonly cluster: Cluster
+  /** The cluster with the new addresses. */
+  readonly after: Cluster
+  /** Returns a host, reached by its new address if SSH uses the same address as etcd. */
+  readonly host: (name: string) => RemoteHost
+}
+
+export function placesAfter(
+  context: ActionContext,
+  cluster: Cluster,
+  addresses: Readonly<Record<string, string>>,
+): Places {
+  const etcd = Object.entries(cluster.etcd).map(([host, layout]): [string, EtcdLayout] => [
+    host,
+    { ...layout, address: addresses[host] ?? layout.address },
+  ])
+  const host = (name: string) => {
+    const [next, { address }] = [addresses[name], layoutOn(cluster, name)]
+    const isShared = context.inventory.hosts[name]?.address === address
+    return context.host(name, next !== undefined && next !== address && isShared ? next : undefined)
+  }
+  return { context, cluster, after: { ...cluster, etcd: Object.fromEntries(etcd) }, host }
+}
+
+/** A member's host before the change. */
+export interface Look {
+  readonly member: string
+  readonly host: string
+  /** The address by which the other members know it. */
+  readonly former: string
+  readonly address: string
+  /** The others must learn a new address. */
+  readonly moves: boolean
+  /** The address that etcd must no longer use. */
+  readonly leaves: string
+  /** The host still has its former address. */
+  readonly keeps: boolean
+  readonly present: ReadonlyMap<string, string>
+  readonly problems: readonly string[]
+}
+
+export async function lookAtAddresses(places: Places): Promise<readonly Look[]> {
+  const { cluster } = places
+  const known = await knownAddresses(places)
+  return Promise.all(
+    Object.entries(cluster.members).map(([member, host]) => lookAt(places, member, host, known.get(member))),
+  )
+}
+
+async function lookAt(
+  { cluster, after, host: hostOf }: Places,
+  member: string,
+  host: string,
+  known: string | undefined,
+): Promise<Look> {
+  const [layout, { address }] = [layoutOn(cluster, host), layoutOn(after, host)]
+  const asked = await attempt(async () => {
+    const { stdout } = await hostOf(host).exec({ reads: true, argv: ['sh', '-c', addressScript] })
+    return { own: stdout.split('\n'), present: await settingsAsWritten(hostOf(host), layout) }
+  })
+  const { own = [], present = new Map<string, string>() } = 'value' in asked ? asked.value : {}
+  // Somebody may have written the new address into the inventory before the members knew it.
+  const [advertised] = hostsOfUrls(present.get('initial-advertise-peer-urls'))
+  const former = known ?? (address === layout.address ? (advertised ?? address) : layout.address)
+  const moves = former !== address
+  // An interrupted run can leave a member that listens on both addresses.
+  const listens = hostsOfUrls(present.get('listen-peer-urls'))
+  const other = listens.includes(address) ? listens.find((each) => each !== address) : undefined
+  return {
+    ...{ member, host, former, address, moves, present },
+    leaves: moves ? former : (other ?? address),
+    keeps: 'why' in asked || own.includes(former),
+    problems: [
+      ...('why' in asked ? [asked.why] : []),
+      ...('value' in asked && isIP(address) !== 0 && !own.includes(address)
+        ? [`${host} does not have the address ${address}. Give it to the host first.`]
+        : []),
+      ...(moves && isIP(former) === 0
+        ? [
+            `The other members know ${host} by the name ${former}. Let that name lead to the new address instead.`,
+          ]
+        : []),
+    ],
+  }
+}
+
+/** Returns the addresses in the peer URLs by member, as any member tells them. They need no quorum for that. */
+async function knownAddresses({
+  context,
+  cluster,
+  host: hostNamed,
+}: Places): Promise<ReadonlyMap<string, string>> {
+  const first = async (ask: (host: string) => Promise<readonly PeerMember[] | undefined>) =>
+    (await Promise.all(Object.values(cluster.members).map(ask))).find((told) => told !== undefined)
+  const asClient = async (host: string) => {
+    const endpoint = context.cluster(cluster.name).endpoint(host)
+    return (await ifAnswered(endpoint.members(false, { signal: context.signal })))?.members
+  }
+  const asPeer = (host: string) => peerMembership(hostNamed(host), layoutOn(cluster, host))
+  const told = (await first(asClient)) ?? (await first(asPeer)) ?? []
+  return new Map(told.flatMap(({ name, peerUrls }) => hostsOfUrls(peerUrls[0]).map((at) => [name, at])))
+}
+
+/** Prints the IP addresses of a host, one on a line. */
+const addressScript = `{ ip -o address || ifconfig -a; } 2>/dev/null | tr ' /' '\\n\\n'`

@@ -1,0 +1,68 @@
+import { dirname } from 'node:path/posix'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { canSign } from '../config/pod-certificates.ts'
+import { tlsPathsOnHost } from '../config/mounts.ts'
+import { certificatesIn, namesOf } from '../../host/inspect/judge-certificate.ts'
+import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+
+/**
+ * Where a host gets its certificates for the new address: `kept` if the present ones are good for it, `given` if a person
+ * brings new ones, `signed` if kubeadm on the host can make them.
+ */
+export type CertificateSource = 'kept' | 'given' | 'signed'
+
+export interface CertificateNeed {
+  readonly source: CertificateSource
+  readonly problems: readonly string[]
+}
+
+interface Asked {
+  readonly remote: RemoteHost
+  readonly layout: EtcdLayout
+  readonly present: ReadonlyMap<string, string>
+  /** The addresses that the certificates must name. */
+  readonly addresses: readonly string[]
+}
+
+/**
+ * Finds out whether the present certificates of a member are good for its new address. They must name the former one too:
+ * while members have different addresses, each is called by both. A member also checks that the certificate of a peer names
+ * the address that the peer comes from.
+ * Source: etcd, client/pkg/transport/listener_tls.go, `checkCertSAN`.
+ */
+export async function certificateNeed({
+  remote,
+  layout,
+  present,
+  addresses,
+}: Asked): Promise<CertificateNeed> {
+  const paths = await tlsPathsOnHost(remote, layout, present)
+  const files = ['cert-file', 'peer-cert-file'].flatMap((flag) => paths.get(flag) ?? [])
+  const looks = await Promise.all(
+    files.map(async (path) => ({ path, leaf: certificatesIn((await textOnHost(remote, path)) ?? '')[0] })),
+  )
+  const wrong = looks.flatMap(({ path, leaf }) => {
+    const missing =
+      leaf === undefined ? [] : addresses.filter((address) => leaf.checkIP(address) === undefined)
+    return leaf === undefined || missing.length === 0 ? [] : [{ path, leaf, missing }]
+  })
+  const [first] = wrong
+  if (first === undefined) return { source: 'kept', problems: [] }
+  const ofKubeadm = wrong.every(({ path }) => /\/(server|peer)\.crt$/.test(path))
+  if (layout.service.manager === 'static-pod' && ofKubeadm && (await canSign(remote, dirname(first.path))))
+    return { source: 'signed', problems: [] }
+  const names = [...namesOf(first.leaf), ...first.missing.map((address) => `IP:${address}`)]
+  return {
+    source: 'given',
+    problems: [
+      `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must name ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them into DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. With the authority's key, this makes one of them: ${command(names, remote.name, first.path)}`,
+    ],
+  }
+}
+
+/** Source: openssl-req(1), -CA, -addext. */
+function command(names: readonly string[], host: string, path: string): string {
+  const file = `DIRECTORY/${host}/${path.replace(/^.*\/|\.[^.]*$/g, '')}`
+  return `openssl req -x509 -CA ca.crt -CAkey ca.key -newkey rsa:2048 -noenc -days 365 -subj /CN=${host} -addext basicConstraints=critical,CA:FALSE -addext extendedKeyUsage=serverAuth,clientAuth -addext subjectAltName=${names.join(',')} -keyout ${file}.key -out ${file}.crt`
+}

@@ -1,0 +1,110 @@
+import { isIP } from 'node:net'
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { hasPrograms } from './has-programs.ts'
+import { type Redirected, redirectRules } from './redirect-rules.ts'
+import { routeTo } from './route-to.ts'
+
+const shared = {
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host that connects'),
+    former: z
+      .record(z.string(), z.string())
+      .describe('Former addresses by host; the inventory has the new ones'),
+  }),
+  output: z.strictObject({
+    redirected: z.array(z.string()).describe('The former addresses whose connections are redirected'),
+  }),
+  example: { cluster: 'demo', host: 'host-1', former: { 'host-2': '10.0.0.2', 'host-3': '10.0.0.3' } },
+} as const
+
+/**
+ * A member that has data calls its peers by the URLs in that data. They can only be changed through a quorum, which the
+ * members cannot form while these URLs lead nowhere.
+ * Source: etcd, server/etcdserver/bootstrap.go, `bootstrapClusterWithWAL`: the members come from the store, and the
+ * initial cluster is not read.
+ */
+export const redirect = defineAction({
+  name: 'etcd.redirect',
+  title: 'redirect the former addresses of its peers',
+  doc: 'Redirects connections from a host to the former peer addresses of other members to their new ones, with a table of its own in nftables and a route for each address. The members then find each other, although their data has the former addresses. A reboot of the host ends this; a retry of the step repeats it.',
+  ...shared,
+  preconditions: [hasPrograms('ip', 'nft')],
+  run: (asked, context) => change(context, asked, 'begin'),
+})
+
+export const redirectEnd = defineAction({
+  name: 'etcd.redirect.end',
+  title: 'end the redirection of former addresses',
+  doc: 'Removes what etcd.redirect has set up on a host. Does nothing if there is nothing.',
+  ...shared,
+  run: (asked, context) => change(context, asked, 'end'),
+})
+
+async function change(context: ActionContext, asked: z.output<typeof shared.input>, to: 'begin' | 'end') {
+  const cluster = clusterNamed(context.inventory, asked.cluster)
+  const redirected = peersOf(cluster, asked)
+  const rules = redirectRules(cluster.name, to === 'begin' ? redirected : [])
+  const words = redirected.flatMap(({ former, address }) => [former, address])
+  const argv = ['sh', '-c', changeScript, 'redirect', to, ...words]
+  const key = jobKey(context, to)
+  await context.host(asked.host).job(key, { argv, stdin: rules }, { signal: context.signal })
+  return { redirected: to === 'begin' ? redirected.map(({ former }) => former) : [] }
+}
+
+function peersOf(cluster: Cluster, { host, former }: z.output<typeof shared.input>): readonly Redirected[] {
+  return Object.entries(former)
+    .filter(([other]) => other !== host)
+    .map(([other, address]) => {
+      const layout = layoutOn(cluster, other)
+      return { former: address, address: layout.address, port: layout.peerPort }
+    })
+    .filter((one) => one.former !== one.address)
+}
+
+/**
+ * Arguments: `begin` or `end`, then pairs of a former and a new address. Reads the rules from stdin. Without a route the
+ * kernel would refuse a connection before it is redirected, and with another route it could choose a wrong source address.
+ * So each former address gets the route of the new one. 187 marks our routes.
+ * Source: ip-route(8), "protocol RTPROTO".
+ */
+const changeScript = String.raw`
+${routeTo}
+to=$1; shift
+nft -f - || exit 1
+while [ "$#" -gt 1 ]; do
+  case $1 in *:*) family=-6 former=$1/128 ;; *) family=-4 former=$1/32 ;; esac
+  if [ "$to" = end ]; then ip "$family" route del "$former" proto 187 2>/dev/null
+  else
+    route_to "$2" || exit 1
+    ip "$family" route replace "$former" ${'$'}{via:+via "$via"} dev "$dev" ${'$'}{src:+src "$src"} proto 187 || exit 1
+  fi
+  shift 2
+done
+exit 0
+`
+
+/** Returns the reason why a host cannot redirect addresses, or `undefined`. Changes nothing. */
+export async function redirectObstacle(
+  host: RemoteHost,
+  addresses: ReadonlyMap<string, string>,
+): Promise<string | undefined> {
+  const pairs = [...addresses].map(([former, address]) => ({ former, address, port: 2380 }))
+  const other = pairs.find(({ former, address }) => isIP(former) !== isIP(address))
+  if (other !== undefined)
+    return `${other.former} cannot be redirected to ${other.address}, because one is IPv4 and the other IPv6. Give the hosts addresses of the former kind first.`
+  // nft needs the real kernel for a check, but leaves it as it is. Source: nft(8), --check.
+  const script = 'command -v ip >/dev/null && printf %s "$1" | nft --check --file -'
+  const argv = ['sh', '-c', script, 'sh', redirectRules('check', pairs)]
+  const checked = await host.exec({ reads: true, argv, privileged: true })
+  return checked.code === 0
+    ? undefined
+    : `${host.name} cannot redirect the former addresses: ${whyFailed(checked)}. Install nftables and iproute2 there.`
+}

@@ -1,0 +1,90 @@
+import { dirname } from 'node:path/posix'
+import { z } from 'zod'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { no } from '../../common/answer.ts'
+import { RefusedError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { profileWords, signScript } from '../config/pod-certificates.ts'
+import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
+import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
+
+export const certificatesSign = defineAction({
+  name: 'etcd.certificates.sign',
+  title: 'let kubeadm make certificates for a new address',
+  doc: "Lets kubeadm on a control plane make etcd's certificates for servers and peers with the cluster's own authority, for the former and the new address. Each file gets a temporary name beside the present one, until etcd.certificates.put puts it in place. No key leaves the host.",
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host'),
+    address: z.string().describe('Its new address'),
+    former: z.string().describe('Its former address'),
+  }),
+  output: z.strictObject({ directory: z.string().describe('The directory of the certificates') }),
+  example: { cluster: 'demo', host: 'host-1', address: '10.1.0.1', former: '10.0.0.1' },
+  timeoutMs: 120_000,
+  preconditions: [
+    {
+      name: 'has-certificate',
+      requires: 'etcd on the host has a certificate, in a directory that can be written.',
+      inputs: ['cluster', 'host'],
+      check: async (asked, context) => {
+        const directory = await certificateDirectory(asked, context)
+        if (directory === undefined) return no(noCertificate(asked.host))
+        return checkHostNeeds(context.host(asked.host), {
+          programs: ['base64', 'tar'],
+          writable: [directory],
+        })
+      },
+    },
+  ],
+  run: async ({ cluster, host, address, former }, context) => {
+    const remote = context.host(host)
+    const directory = await certificateDirectory({ cluster, host }, context)
+    if (directory === undefined)
+      throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
+    const node = (await remote.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
+    const words = [
+      directory,
+      stagedSuffix(context.run),
+      signScript,
+      node,
+      address,
+      former,
+      ...(await profileWords(remote, directory, [])),
+    ]
+    const argv = ['sh', '-c', stageScript, 'sign', ...words]
+    await remote.job(jobKey(context), { argv }, { signal: context.signal })
+    return { directory }
+  },
+})
+
+async function certificateDirectory(
+  { cluster, host }: { readonly cluster: string; readonly host: string },
+  context: ActionContext,
+): Promise<string | undefined> {
+  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
+  const file = (await settingsAsWritten(context.host(host), layout))?.get('cert-file')
+  return file === undefined ? undefined : dirname(file)
+}
+
+const noCertificate = (host: string): string =>
+  `etcd on ${host} has no certificate, so there is nothing to make anew.`
+
+/**
+ * Arguments: directory, suffix of new files, the script that signs, and its last arguments. Certificates get the mode
+ * that kubeadm gives them. Source: client-go, `WriteCert` in util/cert.
+ */
+const stageScript = String.raw`
+umask 077
+directory=$1 suffix=$2 sign=$3; shift 3
+new=$(mktemp -d "$directory/.new.XXXXXX") || exit 1
+trap 'rm -rf "$new"' EXIT
+trap 'exit 1' HUP INT TERM
+sh -c "$sign" sign "$directory" "$@" >"$new/made" && base64 -d <"$new/made" | tar -x -C "$new" && chmod 0644 "$new"/*.crt || exit 1
+for file in server.key server.crt peer.key peer.crt; do
+  mv -f "$new/$file" "$directory/$file$suffix" || exit 1
+done
+`

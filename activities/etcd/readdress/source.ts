@@ -1,0 +1,50 @@
+import { isIP } from 'node:net'
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { hasPrograms } from './has-programs.ts'
+import { routeTo } from './route-to.ts'
+
+/**
+ * A connection from an address that its host has lost hangs for minutes, because etcd does not notice that nobody answers.
+ * So the members must connect from their new addresses before the hosts lose the former ones.
+ */
+export const source = defineAction({
+  name: 'etcd.source',
+  title: 'connect to its peers from the new address',
+  doc: 'Sees from which address a host connects to the other members. If it is the former one, as for a second address in the same network, the host gets a route to each of them with the new one as its source. A reboot of the host ends this. Connections that are open stay as they are.',
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host that connects; the inventory has its new address'),
+    former: z.string().describe('Its former address'),
+  }),
+  output: z.strictObject({ peers: z.array(z.string()).describe('The addresses that got a route') }),
+  example: { cluster: 'demo', host: 'host-1', former: '10.0.0.1' },
+  preconditions: [hasPrograms('ip')],
+  run: async ({ cluster: name, host, former }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const { address } = layoutOn(cluster, host)
+    const peers = Object.values(cluster.members)
+      .map((other) => layoutOn(cluster, other).address)
+      .filter((peer) => peer !== address && isIP(peer) === isIP(address))
+    const argv = ['sh', '-c', script, 'source', former, address, ...peers]
+    const { stdout } = await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
+    return { peers: stdout.split('\n').filter(Boolean) }
+  },
+})
+
+/** Arguments: former address, new address, peers. 187 marks our routes, as in etcd.redirect. */
+const script = String.raw`
+${routeTo}
+former=$1 address=$2; shift 2
+for peer; do
+  route_to "$peer" || exit 1
+  [ "$src" = "$former" ] || continue
+  ip "$family" route replace "$peer" ${'$'}{via:+via "$via"} dev "$dev" src "$address" proto 187 || exit 1
+  echo "$peer"
+done
+exit 0
+`

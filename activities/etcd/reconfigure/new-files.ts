@@ -1,0 +1,116 @@
+import { createHash, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { localNames, unreadable } from '../upgrade/programs.ts'
+import { tlsFlags, type TlsUse, tlsUses } from './certificate-settings.ts'
+import { secrets } from '../../common/redact/secrets.ts'
+
+/** A new TLS file for a host. */
+export interface NewFile {
+  /** Path on the worker's machine. */
+  readonly from: string
+  /** Path on the host, from the settings in `flags`. */
+  readonly to: string
+  readonly flags: readonly string[]
+  readonly sha256: string
+  readonly bytes: Buffer
+}
+
+export interface NewFiles {
+  readonly files: readonly NewFile[]
+  readonly problems: readonly string[]
+}
+
+/**
+ * Finds the new files for a host in DIRECTORY/HOST on the worker's machine. A file has the name of the file that it
+ * replaces, or the name of its setting, such as `peer-cert-file`.
+ */
+export async function newFiles(
+  directory: string,
+  host: string,
+  settings: ReadonlyMap<string, string>,
+): Promise<NewFiles> {
+  const place = join(directory, host)
+  const names = await localNames(place)
+  if (!names || names.length === 0)
+    return { files: [], problems: [`The directory ${place} with files for ${host} is missing or empty.`] }
+  const wanted = tlsFlags.flatMap((flag) => {
+    const path = settings.get(flag)
+    return path === undefined || path === '' ? [] : [{ flag, path }]
+  })
+  const files: NewFile[] = []
+  const problems: string[] = []
+  for (const name of names.toSorted()) {
+    const exact = wanted.filter(({ flag }) => flag === name)
+    const alike = exact.length > 0 ? exact : wanted.filter(({ path }) => basename(path) === name)
+    const paths = [...new Set(alike.map(({ path }) => path))]
+    const [to] = paths
+    if (to === undefined)
+      problems.push(
+        `${join(place, name)} matches no setting of etcd on ${host}: rename it to ${wantedNames(wanted)}.`,
+      )
+    else if (paths.length > 1)
+      problems.push(
+        `${join(place, name)} could replace ${paths.join(' or ')}: name the files after their settings, such as ${alike[0]?.flag}.`,
+      )
+    else {
+      const bytes = await readFile(join(place, name)).catch((error: unknown) =>
+        unreadable(join(place, name), error),
+      )
+      const sha256 = createHash('sha256').update(bytes).digest('hex')
+      files.push({ from: join(place, name), to, flags: alike.map(({ flag }) => flag), sha256, bytes })
+    }
+  }
+  return { files, problems }
+}
+
+function wantedNames(wanted: readonly { readonly path: string }[]): string {
+  return (
+    [...new Set(wanted.map(({ path }) => basename(path)))].join(' or ') || 'a file that a TLS setting names'
+  )
+}
+
+/** The TLS files of a host for one use. Missing files are left out. */
+export interface HeldTls {
+  /** The host's own certificate, followed by intermediate ones. */
+  readonly chain?: readonly X509Certificate[]
+  readonly authorities?: readonly X509Certificate[]
+  readonly key?: KeyObject
+}
+
+/** Parses the PEM texts of TLS settings, by flag. Throws an `Error` that names the setting of an invalid file. */
+export function readTls(
+  texts: ReadonlyMap<string, Buffer | string>,
+): Readonly<Record<TlsUse['name'], HeldTls>> {
+  const [server, peer] = tlsUses.map(({ cert, key, ca }) => {
+    const [chain, own, authorities] = [cert, key, ca].map((flag) => texts.get(flag))
+    return {
+      ...(chain !== undefined && { chain: certificatesIn(chain, cert) }),
+      ...(authorities !== undefined && { authorities: certificatesIn(authorities, ca) }),
+      ...(own !== undefined && { key: keyIn(own, key) }),
+    }
+  })
+  return { server: server ?? {}, peer: peer ?? {} }
+}
+
+const blocks = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g
+
+/** Parses the certificates in a PEM text. `setting` is for error messages. */
+export function certificatesIn(pem: Buffer | string, setting: string): readonly X509Certificate[] {
+  const found = pem.toString('latin1').match(blocks) ?? []
+  if (found.length === 0) throw new Error(`the file for ${setting} has no certificate in PEM`)
+  try {
+    return found.map((block) => new X509Certificate(block))
+  } catch {
+    throw new Error(`the file for ${setting} has an invalid certificate`)
+  }
+}
+
+function keyIn(pem: Buffer | string, setting: string): KeyObject {
+  secrets.addLines(`the key of ${setting}`, pem.toString('latin1'))
+  try {
+    return createPrivateKey(typeof pem === 'string' ? pem : { key: pem })
+  } catch {
+    throw new Error(`the file for ${setting} has no valid private key`)
+  }
+}

@@ -1,0 +1,93 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { leaderLast } from '../upgrade/upgrade-check.ts'
+import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { asChanges } from '../config/config-plan.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import { writeObstacles } from '../config/write-obstacles.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { mountsOn } from '../config/mounts.ts'
+import { certificateCheck } from './check.ts'
+import { type PlainMember, tlsPlan } from './tls-plan.ts'
+
+const settings = z.record(z.string(), z.string())
+const member = z.strictObject({
+  name: z.string().describe('The member'),
+  host: z.string().describe('Its host'),
+  id: z.string().describe('Its member ID, lower-case hex'),
+  trust: settings.describe('Settings that give it certificates, while its peers still connect without TLS'),
+  peers: settings.describe('Settings that make its peers use TLS'),
+  peersBack: settings.describe('Settings that revert `peers`'),
+  clients: settings.describe('Settings that make TLS mandatory for clients'),
+  clientsBack: settings.describe('Settings that revert `clients`'),
+})
+
+export const tlsCheck = defineAction({
+  name: 'etcd.tls.check',
+  title: 'check that a plain cluster can change to TLS',
+  doc: 'Plans how a cluster without TLS changes to TLS and keeps its quorum, in up to three rounds of restarts. Returns the settings of each member for each round, and the rounds that are still to be done. Checks that the certificates are valid, and that all members and Quorate trust each other. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    certificates: z
+      .string()
+      .default('')
+      .describe(
+        'Directory on the worker\'s machine with one subdirectory of files for each host; "" if the files are on the hosts',
+      ),
+    files: z.string().default('/etc/etcd/pki').describe('Directory for the files on the hosts'),
+    plainClients: z.boolean().default(true).describe('Clients may still connect without TLS'),
+  }),
+  output: z.strictObject({
+    problems: z.array(z.string()).describe('The problems, one sentence each'),
+    warnings: z.array(z.string()).describe('Facts to know before approving, one sentence each'),
+    trust: z.boolean().describe('Members still have to get their certificates'),
+    peers: z.boolean().describe('Peers still have to change to TLS'),
+    clients: z.boolean().describe('Client connections without TLS still have to be disabled'),
+    order: z.array(member).describe('All members in the order to change them: the leader last'),
+  }),
+  example: { cluster: 'demo', certificates: '/secure/pki' },
+  timeoutMs: 120_000,
+  run: async ({ cluster: name, certificates, files, plainClients }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
+    const members = await Promise.all(
+      Object.entries(cluster.members).map(async ([each, host]): Promise<PlainMember> => {
+        const layout = layoutOn(cluster, host)
+        const settings = (await settingsAsWritten(context.host(host), layout)) ?? new Map<string, string>()
+        const mounts = await mountsOn(context.host(host), layout)
+        return { name: each, host, layout, settings, mounts, peerUrls: seen.byName[each]?.peerUrls ?? [] }
+      }),
+    )
+    const { needs, byName } = tlsPlan(members, files, plainClients)
+    const obstacles = await Promise.all(
+      members.map(({ name: each, host, layout }) => {
+        const { trust = {}, peers = {}, clients = {} } = byName[each] ?? {}
+        return writeObstacles(context.host(host), layout, asChanges({ ...trust, ...peers, ...clients }))
+      }),
+    )
+    const tls = await certificateCheck(context, cluster, needs.trust ? certificates : '', (host) => {
+      const found = members.find((each) => each.host === host)
+      return byName[found?.name ?? '']?.trust ?? {}
+    })
+    const order = leaderLast(seen).flatMap(({ name: each, host, id }) => {
+      const steps = byName[each]
+      return steps ? [{ name: each, host, id, ...steps }] : []
+    })
+    return {
+      problems: [
+        ...(cluster.tls?.cert === undefined
+          ? [
+              `Quorate has no certificate for ${name}: add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
+            ]
+          : []),
+        ...obstacles.flat(),
+        ...tls.problems,
+      ],
+      warnings: [...tls.warnings],
+      ...needs,
+      order,
+    }
+  },
+})

@@ -1,0 +1,114 @@
+import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { initialClusterText } from '../config/member-settings.ts'
+import { pathSeen, type Mounts } from '../config/mounts.ts'
+import { tlsSettings } from '../bootstrap/plan.ts'
+
+/** A member that is to use TLS. */
+export interface PlainMember {
+  readonly name: string
+  readonly host: string
+  readonly layout: EtcdLayout
+  readonly settings: ReadonlyMap<string, string>
+  /** Its peer URLs in the membership. */
+  readonly peerUrls: readonly string[]
+  /** Directories of the host that etcd sees under another path. */
+  readonly mounts?: Mounts | undefined
+}
+
+/** Settings by flag; "" removes one. */
+type Settings = Readonly<Record<string, string>>
+
+export interface TlsSteps {
+  /** Round 1: the member gets certificates. Peers still connect without TLS, and clients with or without. */
+  readonly trust: Settings
+  /** Round 2: peers use TLS. */
+  readonly peers: Settings
+  /** Reverts `peers`. */
+  readonly peersBack: Settings
+  /** Round 3: clients must use TLS. */
+  readonly clients: Settings
+  /** Reverts `clients`. */
+  readonly clientsBack: Settings
+}
+
+export interface TlsPlan {
+  /** The rounds that are still to be done on any member. */
+  readonly needs: { readonly trust: boolean; readonly peers: boolean; readonly clients: boolean }
+  readonly byName: Readonly<Record<string, TlsSteps>>
+}
+
+/**
+ * Plans how a cluster without TLS changes to TLS and keeps its quorum, in three rounds of restarts.
+ * 1. All members get certificates. Their peer ports still work without TLS, and their client ports accept both.
+ * 2. One peer after another changes to TLS and updates its peer URL in the membership. The others can connect to it,
+ *    because they have certificates since round 1.
+ * 3. Unless `plainClients` is set, the client ports stop accepting connections without TLS.
+ * Pure. Seen with etcd 3.6.16.
+ */
+export function tlsPlan(members: readonly PlainMember[], files: string, plainClients: boolean): TlsPlan {
+  const initialCluster = initialClusterText(
+    Object.fromEntries(members.map(({ name, layout }) => [name, secure(peerUrl(layout))])),
+  )
+  const byName = Object.fromEntries(
+    members.map((member) => [member.name, stepsOf(member, files, initialCluster)]),
+  )
+  const listens = (flag: string) =>
+    members.some(({ settings }) => urlsIn(settings.get(flag) ?? 'http://localhost').some(isPlain))
+  return {
+    needs: {
+      trust: members.some(({ name, settings }) => differs(settings, byName[name]?.trust ?? {})),
+      peers: members.some(({ peerUrls }) => peerUrls.some(isPlain)) || listens('listen-peer-urls'),
+      clients: !plainClients && listens('listen-client-urls'),
+    },
+    byName,
+  }
+}
+
+function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initialCluster: string): TlsSteps {
+  const clientUrls = urlsIn(settings.get('listen-client-urls'))
+  const secured = [...new Set(clientUrls.map(secure))]
+  const both = [...new Set([...clientUrls.filter(isPlain), ...secured])]
+  const peers = {
+    'listen-peer-urls': urlsIn(settings.get('listen-peer-urls')).map(secure).join(','),
+    'initial-advertise-peer-urls': secure(peerUrl(layout)),
+    'advertise-client-urls': urlsIn(settings.get('advertise-client-urls')).map(secure).join(','),
+    'initial-cluster': initialCluster,
+  }
+  const plain = (urls: string) => urls.replaceAll('https://', 'http://')
+  return {
+    trust: {
+      ...certificateSettings(pathSeen(mounts, files), settings),
+      ...(clientUrls.some(isPlain) && { 'listen-client-urls': both.join(',') }),
+    },
+    peers,
+    peersBack: Object.fromEntries(Object.entries(peers).map(([flag, value]) => [flag, plain(value)])),
+    clients: { 'listen-client-urls': secured.join(',') },
+    clientsBack: { 'listen-client-urls': [...secured.map(plain), ...secured].join(',') },
+  }
+}
+
+/** Returns the settings for certificates in a directory. Files that the member's settings already name keep their paths. */
+function certificateSettings(directory: string, settings: ReadonlyMap<string, string>): Settings {
+  return Object.fromEntries(
+    Object.entries(tlsSettings('https', directory)).map(([flag, value]) => [
+      flag,
+      (flag.endsWith('-file') && settings.get(flag)) || value,
+    ]),
+  )
+}
+
+function differs(now: ReadonlyMap<string, string>, wanted: Settings): boolean {
+  return Object.entries(wanted).some(([flag, value]) => (now.get(flag) ?? '') !== value)
+}
+
+function urlsIn(text: string | undefined): readonly string[] {
+  return (text ?? '').split(',').filter(Boolean)
+}
+
+function isPlain(url: string): boolean {
+  return url.startsWith('http://')
+}
+
+function secure(url: string): string {
+  return url.replace(/^http:/, 'https:')
+}

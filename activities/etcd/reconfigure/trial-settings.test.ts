@@ -1,0 +1,12 @@
+import { expect, test } from '@jest/globals'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { trialSettings } from './trial-settings.ts'
+
+test.each([
+  [{ 'listen-peer-urls': 'http://10.0.0.1:2380' }, 'http'],
+  [{ 'listen-peer-urls': 'https://10.0.0.1:2380', 'peer-auto-tls': 'true' }, 'https'],
+  [{ 'listen-peer-urls': 'http://10.0.0.1:2380', 'peer-cert-file': '/pki/peer.crt' }, 'https'],
+])('beside clients with TLS, the peers of %j are tried with %s', (settings, scheme) => {
+  const tried = trialSettings(new Map(Object.entries(settings)), { scheme: 'https' } as EtcdLayout)
+  expect(tried['listen-peer-urls']).toBe(`${scheme}://127.0.0.1:@PEER@`)
+})

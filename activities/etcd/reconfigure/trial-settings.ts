@@ -1,0 +1,49 @@
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { peersUseTls } from '../config/model-settings.ts'
+import type { Changes } from './changes.ts'
+
+/** Returns the changes that make the settings of a member into those of a throw-away etcd. */
+export function trialSettings(settings: ReadonlyMap<string, string>, layout: EtcdLayout): Changes {
+  const hasTimes = Object.keys(quickElection).some((flag) => settings.has(flag))
+  return {
+    ...ownSettings(...schemes(settings, layout)),
+    ...(!hasTimes && quickElection),
+    ...(quietLevels.has(settings.get('log-level') ?? '') && { 'log-level': 'info' }),
+  }
+}
+
+/** With the default times, etcd waits up to a second before it elects itself. Times of the member are tried as they are. */
+const quickElection = { 'heartbeat-interval': '10', 'election-timeout': '50' }
+
+/** At these levels etcd does not log that it serves. Source: `etcd --help`, 3.4 to 3.7. */
+const quietLevels: ReadonlySet<string> = new Set(['warn', 'error', 'panic', 'fatal'])
+
+/**
+ * Returns the settings that the throw-away etcd must not share with the member. It gets its own name, directory and ports,
+ * and none of the settings that need a cluster or make etcd write or listen elsewhere.
+ */
+function ownSettings(clients: string, peers: string): Changes {
+  const none = [
+    ...['wal-dir', 'force-new-cluster', 'log-outputs', 'log-output', 'listen-client-http-urls'],
+    ...['listen-metrics-urls', 'initial-cluster-state', 'initial-cluster-token', 'discovery'],
+    ...['discovery-token', 'discovery-endpoints', 'discovery-srv', 'initial-election-tick-advance'],
+    ...['experimental-initial-corrupt-check', 'pre-vote'],
+  ]
+  const [client, peer] = [`${clients}://127.0.0.1:@CLIENT@`, `${peers}://127.0.0.1:@PEER@`]
+  return {
+    ...Object.fromEntries(none.map((flag) => [flag, ''])),
+    name: 'try',
+    'data-dir': '@DIR@/data',
+    'initial-cluster': `try=${peer}`,
+    'listen-client-urls': client,
+    'advertise-client-urls': client,
+    'listen-peer-urls': peer,
+    'initial-advertise-peer-urls': peer,
+  }
+}
+
+/** Returns the schemes for clients and peers. With certificates it is always https, because etcd only reads them then. */
+function schemes(settings: ReadonlyMap<string, string>, layout: EtcdLayout): readonly [string, string] {
+  const peers = settings.has('peer-cert-file') || peersUseTls(layout, settings) ? 'https' : 'http'
+  return [settings.has('cert-file') ? 'https' : layout.scheme, peers]
+}

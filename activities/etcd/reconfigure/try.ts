@@ -1,0 +1,201 @@
+import { z } from 'zod'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { defineAction } from '../../engine/action/action.ts'
+import { etcdProgram } from '../upgrade/programs.ts'
+import { refusedSettings } from '../config/refused-settings.ts'
+import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
+import { existingOf } from '../config/certificates.ts'
+import { naming, readConfig, withSettings } from '../config/config-file.ts'
+import { asChanges } from '../config/config-plan.ts'
+import { explainEtcd } from '../client/errors.ts'
+import { logInPlace } from '../config/logs-elsewhere.ts'
+import { readMember } from '../config/settings-on-host.ts'
+import { type Found, valuesOf, variableOf } from '../settings/settings-text.ts'
+import { RefusedError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { runThrowaway } from '../restore/throwaway.ts'
+import { JobFailed } from '../../host/ssh/job.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { stagedSuffix, withChanges } from './certificate-settings.ts'
+import { tlsPaths } from '../config/model-settings.ts'
+import { tlsPathsOnHost } from '../config/mounts.ts'
+import type { Changes } from './changes.ts'
+import { trialSettings } from './trial-settings.ts'
+
+export const settingsTry = defineAction({
+  name: 'etcd.settings.try',
+  title: 'check that etcd starts with new settings',
+  doc: "Starts a throw-away etcd on a host with the member's settings and the changes, to find invalid values and unreadable files before a member is stopped. It runs for a moment on loopback, without data and as the member's user, and uses new certificates that are staged. Refuses with etcd's error message if it does not start.",
+  effect: 'change',
+  subject: ['host'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host'),
+    settings: z.record(z.string(), z.string()).default({}).describe('Changes by flag; "" removes a setting'),
+  }),
+  output: z.strictObject({ started: z.boolean().describe('Always true') }),
+  example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
+  timeoutMs: 120_000,
+  preconditions: [
+    logInPlace,
+    {
+      name: 'etcd-takes-settings',
+      requires:
+        'The host has an etcd in binDir that knows the new flags and can read their values. Only the trial shows whether it starts with them.',
+      inputs: ['cluster', 'host', 'settings'],
+      establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
+      check: ({ cluster, host, settings }, context) =>
+        takesSettings(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host), settings),
+    },
+  ],
+  run: async ({ cluster: name, host, settings }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const layout = layoutOn(cluster, host)
+    const remote = context.host(host)
+    const { found, running } = await readMember(remote, layout)
+    const now = new Map([...(found ?? []), ...(running ?? [])])
+    const changes = await filesOnHost(remote, layout, valuesOf(now), settings, stagedSuffix(context.run))
+    const own = trialSettings(withChanges(valuesOf(now), settings), layout)
+    try {
+      await runThrowaway(context, {
+        host: remote,
+        layout,
+        part: 'try',
+        script,
+        limitMs: 40_000,
+        words: [layout.dataDir, ...(await started(remote, layout, now, { ...changes, ...own }))],
+      })
+      return { started: true }
+    } catch (error) {
+      if (!(error instanceof JobFailed)) throw error
+      const message = lastError(error.said)
+      throw new RefusedError(
+        `etcd on ${host} does not start with these settings: ${message} ${explainEtcd(message)}`.trim(),
+        { cause: error, precondition: 'etcd-takes-settings' },
+      )
+    }
+  },
+})
+
+async function takesSettings(
+  host: RemoteHost,
+  { binDir, config }: EtcdLayout,
+  settings: Changes,
+): Promise<Answer> {
+  const program = await etcdProgram(host, binDir)
+  if (program?.version === undefined)
+    return no(
+      `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
+    )
+  // A value in etcd's YAML need not be valid as a flag.
+  if (config.format === 'yaml') return yes
+  const set = Object.entries(settings).flatMap(([flag, value]) => (value === '' ? [] : [{ flag, value }]))
+  const refused = set.length === 0 ? [] : await refusedSettings(host, `${binDir}/etcd`, set)
+  return unlessProblems(
+    refused.map(({ why }) => `etcd on ${host.name} does not start with these settings: ${why}.`),
+  )
+}
+
+/** Returns the changes with the host's paths of all certificates. Staged certificates replace the present ones. */
+async function filesOnHost(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  now: ReadonlyMap<string, string>,
+  changes: Changes,
+  suffix: string,
+): Promise<Changes> {
+  const written = withChanges(now, changes)
+  const onHost = await tlsPathsOnHost(host, layout, written)
+  const files = tlsPaths.flatMap((flag) => {
+    const path = onHost.get(flag)
+    return path ? [{ flag, path, staged: `${path}${suffix}` }] : []
+  })
+  const there = await existingOf(
+    host,
+    files.map(({ staged }) => staged),
+  )
+  const taken = files.map(({ flag, path, staged }) => [flag, there.has(staged) ? staged : path] as const)
+  return { ...changes, ...Object.fromEntries(taken.filter(([flag, path]) => path !== written.get(flag))) }
+}
+
+/**
+ * Returns the last arguments of the script: the text of a configuration file or "", and the command that starts etcd. Each
+ * setting reaches etcd in the same way as on the member: by file, variable or flag.
+ */
+async function started(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  now: ReadonlyMap<string, Found>,
+  changes: Changes,
+): Promise<readonly string[]> {
+  const program = `${layout.binDir}/etcd`
+  if (layout.config.format === 'yaml') {
+    const text = (await readConfig(host, layout)) ?? ''
+    const tried = naming(host, layout, () => withSettings('yaml', text, asChanges(changes)))
+    return [tried, program, '--config-file', '@DIR@/etcd.yaml']
+  }
+  const all = [...withChanges(valuesOf(now), changes)]
+  const asVariable = ([flag]: readonly [string, string]) => now.get(flag)?.way === 'variable'
+  const variables = all.filter(asVariable).map(([flag, value]) => `${variableOf(flag)}=${value}`)
+  const flags = all.filter((each) => !asVariable(each)).map(([flag, value]) => `--${flag}=${value}`)
+  return ['', '/usr/bin/env', ...variables, program, ...flags]
+}
+
+/** Returns the last error message in etcd's log. */
+function lastError(log: string): string {
+  const error = log
+    .split('\n')
+    .findLast((line) => /"level":"(fatal|error|panic)"|flag|invalid|error/i.test(line))
+  const text = error ?? log.trim().split('\n').at(-1) ?? ''
+  const [, message] = /"msg":"([^"]*)"/.exec(text) ?? []
+  const [, why] = /"error":"((?:[^"\\]|\\.)*)"/.exec(text) ?? []
+  return message === undefined ? text.trim() : [message, why].filter(Boolean).join(': ')
+}
+
+/**
+ * Arguments: the member's data directory, whose owner etcd runs as, then the result of `started`. The script replaces
+ * `@DIR@`, `@CLIENT@` and `@PEER@` by the directory and the ports of the throw-away etcd.
+ *
+ * etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
+ * has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
+ */
+const script = String.raw`
+data=$1 text=$2
+shift 2
+throwaway_begin
+throwaway_ids=$(ids_of "$data")
+throwaway_data=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
+throwaway_clean() { rm -rf "$throwaway_data"; }
+chmod 0700 "$throwaway_data"
+unset_settings
+said() { grep -q -E "$1" "$mark.log"; }
+blink() { sleep 0.05 2>/dev/null || sleep 1; }
+tries=0
+while :; do
+  client=$(free_port) && peer=$(free_port) || exit 85
+  filled() { printf '%s\n' "$1" | sed "s|@DIR@|$throwaway_data|g; s/@CLIENT@/$client/g; s/@PEER@/$peer/g"; }
+  filled "$text" >"$throwaway_data/etcd.yaml"
+  [ "$(id -u)" -ne 0 ] || chown -R "$throwaway_ids" "$throwaway_data"
+  (
+    n=$#
+    while [ "$n" -gt 0 ]; do
+      word=$1 n=$((n - 1))
+      shift
+      case $word in *@*) word=$(filled "$word") ;; esac
+      set -- "$@" "$word"
+    done
+    as_owner "$throwaway_ids" "$@"
+  ) </dev/null >"$mark.log" 2>&1 &
+  throwaway_register "$!"
+  while ! gone && ! said 'ready to serve client requests'; do blink; done
+  waited=0
+  while ! gone && ! said 'serving (insecure )?client (traffic|requests)' && [ "$waited" -lt 20 ]; do blink; waited=$((waited + 1)); done
+  # It has no data to save.
+  gone || { kill -KILL "$throwaway_pid"; wait "$throwaway_pid" 2>/dev/null; exit 0; }
+  tries=$((tries + 1))
+  if said 'address already in use' && [ "$tries" -lt 5 ]; then throwaway_pid=; rm -rf "$throwaway_data/data"; continue; fi
+  # Leaves out the usage text that etcd prints after an error about a flag.
+  grep -v -e '"level":"info"' -e '"level":"debug"' -e '^[[:space:]]' -e '^$' -e ':$' "$mark.log" | tail -n 6 | cut -c 1-600 >&2
+  exit 85
+done
+`

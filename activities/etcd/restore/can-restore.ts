@@ -1,0 +1,154 @@
+import { dirname } from 'node:path/posix'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { findBackups } from '../backup/store.ts'
+import { outlookOf } from '../upgrade/match.ts'
+import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
+import { attempt } from '../../common/failure.ts'
+import { layoutOn, memberOn } from '../../common/look-up.ts'
+import { movable } from '../data/preconditions.ts'
+import { podKeepsDataInPlace } from '../config/pod-data.ts'
+import { startObstacles } from '../service/start-obstacles.ts'
+import { ownerOnHost } from '../host/owner.ts'
+import { hasRoom, type Need, sizeOnHost } from '../../host/inspect/room.ts'
+import { shellCommand } from '../../host/ssh/quote.ts'
+import { noSnapshot, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
+import { snapshotDecryptable } from './snapshot-distribute.ts'
+import { whyTooOld } from './snapshot-verify.ts'
+import { survivorNeeds } from './survivor-preconditions.ts'
+
+interface Restore {
+  readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
+  /** All hosts of the cluster that answer. */
+  readonly answering: readonly string[]
+  readonly snapshotHost: string
+  readonly snapshotPath: string
+  readonly survivor: string
+}
+
+/** The data to restore. */
+interface Source {
+  readonly host: string
+  readonly bytes: number
+  /** The version of etcd that wrote it; "" if that is unknown. */
+  readonly version: string
+  /** What its host writes besides. */
+  readonly needs: readonly Need[]
+}
+
+/**
+ * Evaluates the preconditions of a restore's actions for all its hosts at once. The start of a run cannot: the snapshot
+ * gets its paths, and the survivor is chosen, only after the first change.
+ */
+export async function canRestore(
+  context: ActionContext,
+  cluster: Cluster,
+  restore: Restore,
+): Promise<{ readonly answer: Answer; readonly newPrograms: string[] }> {
+  const { seats, answering } = restore
+  const members = answering.filter((host) => memberOn(cluster, host) !== undefined)
+  const touched = [...new Set([...members, ...seats.map(({ host }) => host)])]
+  const [found, owner, outlooks] = await Promise.all([
+    sourceOf(context, cluster, restore),
+    anyOwner(context, cluster, answering),
+    Promise.all(
+      seats.map(({ host, model }) => outlookOf(context, { cluster: cluster.name, host, from: model })),
+    ),
+  ])
+  const source = 'is' in found ? undefined : found
+  const on = (host: string) => ({ cluster: cluster.name, host, owner })
+  const checks = [
+    ...touched.flatMap((host) => [
+      () => movable.check(on(host), context),
+      () => podKeepsDataInPlace(context.host(host), layoutOn(cluster, host)),
+    ]),
+    ...seats.flatMap(({ member, host, model }, at) => {
+      const { changes = false, version = '', answer = yes } = outlooks[at] ?? {}
+      const tooOld =
+        version === '' ? '' : whyTooOld(`The snapshot for ${host}`, version, source?.version ?? '')
+      return [
+        async () => allOf([answer, unlessProblems([tooOld || undefined])]),
+        async () => (changes || answer.is !== 'yes' ? yes : programsInstalled.check(on(host), context)),
+        async () => (owner === '' ? yes : ownerKnown.check(on(host), context)),
+        async () => {
+          if (host === model) return yes
+          const asked = { member, from: model, to: host, canListen: false, hasProgram: !changes }
+          return unlessProblems(Object.values(await startObstacles(cluster, asked, context)).flat())
+        },
+      ]
+    }),
+    ...[...new Set([...seats.map(({ host }) => host), ...(source ? [source.host] : [])])].map(
+      (name) => () => roomOn(context, cluster, name, restore, source),
+    ),
+  ]
+  const answers = await Promise.all(checks.map((check) => attempt(check)))
+  return {
+    answer: allOf([
+      'is' in found ? found : yes,
+      ...answers.map((each) => ('why' in each ? unknown(each.why) : each.value)),
+    ]),
+    newPrograms: seats.filter((_, at) => outlooks[at]?.changes).map(({ host }) => host),
+  }
+}
+
+/** Returns the data to restore. An answer says whether a restore may go on without knowing it. */
+async function sourceOf(
+  context: ActionContext,
+  cluster: Cluster,
+  restore: Restore,
+): Promise<Source | Answer> {
+  const { survivor, snapshotHost: host, snapshotPath: path } = restore
+  if (survivor !== '') {
+    const remote = context.host(survivor)
+    const { copy, databaseBytes: bytes } = await survivorNeeds(remote, layoutOn(cluster, survivor))
+    return { host: survivor, bytes, version: '', needs: [copy, snapshotNeed(remote, bytes)] }
+  }
+  if (path === '') return yes
+  if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
+  const [bytes, { backups }, decryptable] = await Promise.all([
+    sizeOnHost(context.host(host), path),
+    findBackups(context, cluster.name, [{ host, directory: dirname(path) }]),
+    snapshotDecryptable.check({ cluster: cluster.name, path }, context),
+  ])
+  if (bytes === undefined) return noSnapshot(host, path)
+  if (decryptable.is !== 'yes') return decryptable
+  if (!path.endsWith('.age') && bytes > 0 && bytes % pageBytes === 0) return withoutChecksum(host, path)
+  const version = backups.find((backup) => backup.path === path)?.manifest.storageVersion ?? ''
+  return { host, bytes, version, needs: [] }
+}
+
+/** A database has whole pages, and a snapshot is one with its SHA-256 at the end. Source: etcdutl, `copyAndVerifyDB`. */
+const pageBytes = 4096
+
+function withoutChecksum(host: string, path: string): Answer {
+  const [file, copy] = [shellCommand([path]), shellCommand([`${path}.snapshot`])]
+  return no(
+    `${path} on ${host} has no checksum: it is cut off, or a copy of member/snap/db. A copy may lack the last writes. To restore it nevertheless, make a snapshot of it there, and name that: (cat ${file}; openssl dgst -sha256 -binary ${file}) >${copy}`,
+  )
+}
+
+/** A survivor's copy is removed before the restore begins, so the two need not fit together. */
+async function roomOn(
+  context: ActionContext,
+  cluster: Cluster,
+  name: string,
+  { seats }: Restore,
+  source: Source | undefined,
+): Promise<Answer> {
+  const host = context.host(name)
+  const bytes = source?.bytes ?? 0
+  const own = source?.host === name ? source.needs : []
+  const restoring = [
+    ...own.filter(({ asCopy }) => !asCopy),
+    snapshotNeed(host, bytes),
+    ...(seats.some((seat) => seat.host === name) ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
+  ]
+  return allOf(await Promise.all([hasRoom(host, restoring), own.length === 0 ? yes : hasRoom(host, own)]))
+}
+
+async function anyOwner(context: ActionContext, cluster: Cluster, hosts: readonly string[]): Promise<string> {
+  const owners = await Promise.all(
+    hosts.map((host) => attempt(() => ownerOnHost(context.host(host), layoutOn(cluster, host)))),
+  )
+  return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
+}

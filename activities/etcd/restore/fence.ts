@@ -1,0 +1,58 @@
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
+import { dataDirectories, hasData } from '../host/data-directories.ts'
+import { hostsOf } from '../client/pool.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt } from '../../common/failure.ts'
+import { stoppingActions } from '../data/preconditions.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+
+interface Fencing {
+  readonly cluster: string
+  /** The host that gets the new data. It is not checked. */
+  readonly host: string
+  /** A person has confirmed that etcd never starts there again with its old data. */
+  readonly acknowledgeUnreachable: readonly string[]
+}
+
+/** A new cluster would break the old members that still run, and would accept one that returns later. */
+export const othersFenced: Precondition<Fencing> = {
+  name: 'other-hosts-fenced',
+  requires:
+    'On every other host of the cluster etcd is stopped and has no old data, or the host does not answer and is named under acknowledgeUnreachable.',
+  inputs: ['cluster', 'host', 'acknowledgeUnreachable'],
+  establishedBy: [...stoppingActions, 'dir.setAside'],
+  onAnyHost: true,
+  check: async (fencing, context) => {
+    const others = hostsOf(clusterNamed(context.inventory, fencing.cluster)).filter(
+      (host) => host !== fencing.host,
+    )
+    const answer = allOf(await Promise.all(others.map((host) => isFenced(context, fencing, host))))
+    if (answer.is === 'yes') return answer
+    return {
+      ...answer,
+      why: `${fencing.cluster} is not fenced, and nothing was done on ${fencing.host}: ${answer.why}`,
+    }
+  },
+}
+
+async function isFenced(context: ActionContext, fencing: Fencing, name: string): Promise<Answer> {
+  const layout = layoutOn(clusterNamed(context.inventory, fencing.cluster), name)
+  const host = context.host(name)
+  const seen = await attempt(async () => {
+    const directories = await dataDirectories(host, layout)
+    const data = hasData(directories, name)
+    if (data.is === 'yes' && (await isMadeBy(host, layout.dataDir, context.run))) return yes
+    const running = whyNotStopped(await serviceFacts(host, layout, directories))
+    if (running !== '') return no(`On ${name} etcd is not stopped (${running}).`)
+    if (data.is === 'unknown') return fencing.acknowledgeUnreachable.includes(name) ? yes : data
+    if (data.is === 'no') return yes
+    return no(`On ${name} etcd would start with the old data in ${layout.dataDir}: set that directory aside.`)
+  })
+  if ('value' in seen) return seen.value
+  if (fencing.acknowledgeUnreachable.includes(name)) return yes
+  return unknown(
+    `${name} cannot be reached (${seen.why.replace(/\.$/, '')}): name it under acknowledgeUnreachable once it is certain that etcd never starts there again with its data.`,
+  )
+}

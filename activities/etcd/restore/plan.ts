@@ -1,0 +1,150 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { defineAction } from '../../engine/action/action.ts'
+import { refuseLogElsewhere } from '../config/logs-elsewhere.ts'
+import { initialClusterText } from '../config/member-settings.ts'
+import { peerUrlsFor } from '../config/member-urls.ts'
+import { hostsOf } from '../client/pool.ts'
+import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { refuseStaticPod } from '../managers/static-pod.ts'
+import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
+import { canRestore } from './can-restore.ts'
+import { fieldsOf } from './survey-view.ts'
+import { restoreToken } from './restore-script.ts'
+
+export const recoverPlan = defineAction({
+  name: 'recover.plan',
+  title: 'choose the hosts of the restored cluster',
+  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Also refuses if a restore would fail on a host: for its programs, their version, its user, its directories, or the room for the named data. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    acknowledgeUnreachable,
+    snapshotHost: z.string().default('').describe('The host of the snapshot to restore, if that is known'),
+    snapshotPath: z.string().default('').describe('Path of that snapshot'),
+    survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
+  }),
+  output: z.strictObject({
+    seats: z
+      .array(
+        z.strictObject({
+          member: z.string().describe('The member'),
+          former: z
+            .string()
+            .describe('Its name in the inventory. A static pod on another host is named after that host'),
+          host: z.string().describe('The host to run it on'),
+          from: z.string().describe('Its host in the inventory'),
+          model: z
+            .string()
+            .describe('The host whose configuration to copy: its own, or another one that answers'),
+          moved: z.boolean().describe('True if its host is not the one in the inventory'),
+        }),
+      )
+      .describe('The members that get a host'),
+    hosts: z.array(z.string()).describe('The hosts of these members'),
+    newPrograms: z
+      .array(z.string())
+      .describe('Spares among them that must first get the version of their model'),
+    left: z.array(z.string()).describe('Members that get no host, to be added again later'),
+    initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
+    token: z.string().describe('The initial cluster token, unique to this run'),
+    at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
+  }),
+  example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
+  // Tests of runbooks may leave these outputs out.
+  complete: ({ seats, ...given }) => ({
+    newPrograms: [],
+    ...given,
+    ...(Array.isArray(seats) && {
+      seats: seats.map(fieldsOf).map((seat) => ({ former: seat['member'] ?? '', ...seat })),
+    }),
+  }),
+  timeoutMs: 10 * 60_000,
+  run: async ({ cluster: name, acknowledgeUnreachable: acknowledged, ...source }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const silent = await Promise.all(
+      hostsOf(cluster).map(async (host) => {
+        try {
+          await context.host(host).exec({ reads: true, argv: ['true'], privileged: true, timeoutMs: 15_000 })
+          return []
+        } catch (error) {
+          if (!(error instanceof ActionError) && !(error instanceof UnknownOutcomeError)) throw error
+          return [host]
+        }
+      }),
+    )
+    const unreachable = silent.flat()
+    const open = unreachable.filter((host) => !acknowledged.includes(host))
+    if (open.length > 0) {
+      throw new RefusedError(
+        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make certain that etcd never starts there again with its data and name it under acknowledgeUnreachable.`,
+      )
+    }
+    const { seats, left } = seatsFor(cluster, unreachable)
+    const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
+    await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
+    await refuseLogElsewhere(context, cluster, [...read])
+    const answering = hostsOf(cluster).filter((host) => !unreachable.includes(host))
+    const { answer, newPrograms } = await canRestore(context, cluster, { seats, answering, ...source })
+    if (answer.is !== 'yes') throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`)
+    const peers = await Promise.all(
+      seats.map(
+        async ({ member, host, model }) =>
+          [member, await peerUrlsFor(context, cluster, { from: model, host })] as const,
+      ),
+    )
+    return {
+      seats,
+      left,
+      newPrograms,
+      hosts: seats.map(({ host }) => host),
+      initialCluster: initialClusterText(Object.fromEntries(peers)),
+      token: restoreToken(context),
+      at: Object.fromEntries(
+        seats.flatMap(({ former, member, host }) => [
+          [former, ''],
+          [member, host],
+        ]),
+      ),
+    }
+  },
+})
+
+interface Seat {
+  readonly member: string
+  readonly former: string
+  readonly host: string
+  readonly from: string
+  readonly model: string
+  readonly moved: boolean
+}
+
+/** Gives each member its own host if that answers, else a spare that answers. Pure. */
+export function seatsFor(
+  cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
+  unreachable: readonly string[],
+): { readonly seats: Seat[]; readonly left: string[] } {
+  const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
+  const spares = cluster.spares.filter((host) => !unreachable.includes(host))
+  // kubeadm names each member after its node, and a member with the name of a lost node would keep that node out.
+  const isNamedAfterHost = (host: string): boolean =>
+    cluster.etcd?.[host]?.service.manager === 'static-pod' && !Object.hasOwn(cluster.members, host)
+  const seats: Seat[] = []
+  const left: string[] = []
+  for (const [member, from] of Object.entries(cluster.members)) {
+    const host = unreachable.includes(from) ? spares.shift() : from
+    if (host === undefined) left.push(member)
+    else
+      seats.push({
+        member: host !== from && isNamedAfterHost(host) ? host : member,
+        former: member,
+        host,
+        from,
+        model: host === from ? host : (answering ?? host),
+        moved: host !== from,
+      })
+  }
+  return { seats, left }
+}

@@ -1,0 +1,73 @@
+import { z } from 'zod'
+import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
+import { defineAction } from '../../engine/action/action.ts'
+import { lineOf, snapshotRevision } from '../backup/snapshot-script.ts'
+import { dataDirectories } from '../host/data-directories.ts'
+import { movable } from '../data/preconditions.ts'
+import { ActionError } from '../../common/failure.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { logInPlace } from '../config/logs-elsewhere.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
+import { othersFenced } from './fence.ts'
+import {
+  ownerFor,
+  ownerKnown,
+  programsInstalled,
+  roomForRestore,
+  runbookForLoss,
+  targetEmpty,
+} from './preconditions.ts'
+import { restoreArgv } from './restore-script.ts'
+import { snapshotForMember, stageSnapshot } from './restore-stage.ts'
+
+export const restoreSnapshot = defineAction({
+  name: 'etcd.restore',
+  title: 'restore the snapshot',
+  doc: "Creates a member's data directory from a snapshot on its host. The data gets the full initial cluster and a token of this run, so cluster and members have new IDs and never mix with old members. The restore runs in a directory on the disk of the data, where etcd.restore.stage may have done it before, and never overwrites data. With `bumpBy`, and if the host's etcdutl supports it, it raises the revision and marks older revisions as compacted, so that watches never see a revision twice.",
+  effect: 'change',
+  subject: ['host', 'member'],
+  input: z.strictObject({
+    ...snapshotForMember,
+    owner: z
+      .string()
+      .default('')
+      .describe('USER:GROUP for the data; only used if nothing on the host tells the user that etcd runs as'),
+    acknowledgeUnreachable,
+  }),
+  output: z.strictObject({
+    path: z.string().describe('The data directory'),
+    memberId: z.string().describe('ID of the new member, lower-case hex'),
+    clusterId: z.string().describe('ID of the new cluster, lower-case hex'),
+    revision: z.int().describe('The revision of the snapshot'),
+    bumpedBy: z.int().describe('Number that was added to the revision; 0 if etcdutl cannot do it'),
+  }),
+  example: stageSnapshot.example,
+  timeoutMs: 60 * 60_000,
+  foresees: ({ member, host }, model) => memberMoved(model, member, host),
+  preconditions: [
+    runbookForLoss,
+    logInPlace,
+    othersFenced,
+    movable,
+    targetEmpty,
+    programsInstalled,
+    ownerKnown,
+    roomForRestore,
+  ],
+  run: async (asked, context) => {
+    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
+    const { dataDir } = layout
+    const host = context.host(asked.host)
+    const argv = restoreArgv(context, layout, { ...asked, owner: await ownerFor(asked, context) })
+    const { stdout } = await host.job(jobKey(context), { argv }, { signal: context.signal })
+    const lines = stdout.split('\n').filter(Boolean)
+    const revision = snapshotRevision(lines, asked.host)
+    const identity = (await dataDirectories(host, layout)).inPlace?.identity
+    if (!identity)
+      throw new ActionError(
+        `The restored data in ${dataDir} on ${asked.host} has no write-ahead log. Set it aside and retry.`,
+      )
+    return { path: dataDir, ...identity, revision, bumpedBy: Number(lineOf(lines, 'bumped')) }
+  },
+})

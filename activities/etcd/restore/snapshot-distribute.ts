@@ -1,0 +1,237 @@
+import { basename } from 'node:path/posix'
+import { z } from 'zod'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
+import { decryptedWith, type Transform } from '../backup/age.ts'
+import { type FileOnHost, sendFile } from '../backup/send-file.ts'
+import { digestFunction, plainName } from '../../host/files/shell-functions.ts'
+import { type Backup, findBackups } from '../backup/store.ts'
+import { allOf, no, yes } from '../../common/answer.ts'
+import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
+import { hasRoom, sizeOnHost } from '../../host/inspect/room.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { copyDirectory } from '../../host/copy/copy.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { noSnapshot, snapshotNeed } from './preconditions.ts'
+import { discardArgv } from './restore-script.ts'
+
+export const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
+  name: 'snapshot-decryptable',
+  requires: 'For an encrypted backup, the inventory names a file with an age identity.',
+  inputs: ['cluster', 'path'],
+  check: async ({ cluster, path }, { inventory }) => {
+    const read = await attempt(() => decryption(clusterNamed(inventory, cluster), path))
+    return 'why' in read ? no(read.why) : yes
+  },
+}
+
+const roomForSnapshot: Precondition<{
+  readonly host: string
+  readonly path: string
+  readonly to: readonly string[]
+}> = {
+  name: 'room-for-snapshot',
+  requires: 'The snapshot exists, and the work directory of each host has room for a copy.',
+  inputs: ['host', 'path', 'to'],
+  establishedBy: ['etcd.backup', 'survivor.try', 'host.run.change'],
+  check: async ({ host: from, path, to }, context) => {
+    const bytes = await sizeOnHost(context.host(from), path)
+    if (bytes === undefined) return noSnapshot(from, path)
+    const answers = [...new Set(path.endsWith('.age') ? to : [from, ...to])].map(async (name) => {
+      const host = context.host(name)
+      const begun = await host.exec({
+        reads: true,
+        argv: ['test', '-d', receivedIn(host, context)],
+        privileged: true,
+      })
+      return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
+    })
+    return allOf(await Promise.all(answers))
+  },
+}
+
+export const snapshotDistribute = defineAction({
+  name: 'snapshot.distribute',
+  title: 'send the snapshot to the hosts',
+  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts an encrypted backup on its way through the worker, which has the age identity. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot.',
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host that has the snapshot'),
+    path: z.string().describe('Path of the snapshot on that host'),
+    to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
+  }),
+  output: z.strictObject({
+    paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
+    sha256: z.string().describe('SHA-256 of the file on every host'),
+  }),
+  example: {
+    cluster: 'demo',
+    host: 'host-4',
+    path: '/var/lib/quorate/backups/demo.db',
+    to: ['host-1', 'host-2'],
+  },
+  timeoutMs: 4 * 60 * 60_000,
+  preconditions: [snapshotDecryptable, roomForSnapshot],
+  run: async ({ cluster: name, host, path, to }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const from = { host: context.host(host), path }
+    const directory = path.slice(0, path.lastIndexOf('/'))
+    const { backups } = await findBackups(context, name, [{ host, directory }])
+    const backup = backups.find((each) => each.path === path)
+    const through = await decryption(cluster, path)
+    if (!through) return distributeDirectly(context, { from, to, backup })
+    const sha256 = backup?.manifest.sha256
+    const file = basename(path).replace(/\.age$/, '')
+    const sent = await Promise.all(
+      to.map(async (target) => {
+        const place = {
+          host: context.host(target),
+          path: `${receivedIn(context.host(target), context)}/${file}`,
+        }
+        if (sha256 !== undefined && (await digestOf(place.host, place.path).catch(() => '')) === sha256)
+          return { host: target, path: place.path, sha256 }
+        const { sha256: arrived } = await sendFile({
+          from,
+          to: place,
+          signal: context.signal,
+          through,
+          ...(sha256 !== undefined && { arrives: sha256 }),
+        })
+        return { host: target, path: place.path, sha256: arrived }
+      }),
+    )
+    return {
+      paths: Object.fromEntries(sent.map((each) => [each.host, each.path])),
+      sha256: theSame(
+        sent.map((each) => each.sha256),
+        path,
+      ),
+    }
+  },
+})
+
+interface Distribution {
+  readonly from: FileOnHost
+  readonly to: readonly string[]
+  readonly backup: Backup | undefined
+}
+
+/** Copies the file on its host first, and from there to the others. */
+async function distributeDirectly(context: ActionContext, { from, to, backup }: Distribution) {
+  const directory = receivedIn(from.host, context)
+  const file = basename(from.path)
+  const argv = ['sh', '-c', copyHere, 'copy', from.path, directory, file]
+  await from.host.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
+  const others = to.filter((target) => target !== from.host.name)
+  const digest = digestOf(from.host, `${directory}/${file}`)
+  const arrived = async (target: RemoteHost): Promise<boolean> =>
+    (await digestOf(target, `${receivedIn(target, context)}/${file}`)) === (await digest)
+  const [sha256] = await Promise.all([
+    digest,
+    ...others.map((target) =>
+      copyDirectory({
+        from: from.host,
+        fromPath: directory,
+        to: context.host(target),
+        toPath: receivedIn(context.host(target), context),
+        key: jobKey(context, target),
+        verify: () => arrived(context.host(target)),
+        // A restore checks the file again.
+        flush: false,
+        signal: context.signal,
+      }),
+    ),
+  ])
+  refuseChanged(backup, sha256, from.path)
+  if (others.length === to.length) await discard(from.host, context)
+  const paths = to.map((target) => [target, `${receivedIn(context.host(target), context)}/${file}`])
+  return { paths: Object.fromEntries(paths), sha256 }
+}
+
+/** Copies a file into a directory of its own. Arguments: file, directory, name of the copy. */
+const copyHere = String.raw`
+umask 077
+[ -f "$1" ] || { echo "there is no file $1" >&2; exit 1; }
+mkdir -p "$2" && cp "$1" "$2/$3.part" && mv "$2/$3.part" "$2/$3"
+`
+
+export const snapshotDiscard = defineAction({
+  name: 'snapshot.discard',
+  title: 'remove the copies of the snapshot',
+  doc: 'Removes the copies that snapshot.distribute made in this run, and what etcd.restore.stage made of them. The original snapshot stays.',
+  effect: 'change',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    hosts: z.array(z.string()).describe('The hosts that have a copy'),
+  }),
+  output: z.strictObject({ removed: z.array(z.string()).describe('Removed directories, HOST:DIRECTORY') }),
+  example: { cluster: 'demo', hosts: ['host-1', 'host-2'] },
+  run: async ({ cluster, hosts }, context) => {
+    const { etcd } = clusterNamed(context.inventory, cluster)
+    const removed = hosts.map(async (name) => {
+      const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
+      await discard(context.host(name), context, layout)
+      return `${name}:${receivedIn(context.host(name), context)}`
+    })
+    return { removed: await Promise.all(removed) }
+  },
+})
+
+async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
+  // Released versions had one directory for all hosts of a machine.
+  const copies = [receivedIn(host, context), `${host.workDir}/restore/${plainName(context.run.key)}`]
+  const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
+  await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
+}
+
+/**
+ * Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. Several
+ * hosts of the inventory may be one machine.
+ */
+export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
+  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
+}
+
+async function decryption({ name, backup }: Cluster, path: string): Promise<Transform | undefined> {
+  if (!path.endsWith('.age')) return undefined
+  if (backup?.identity !== undefined) return decryptedWith(backup.identity)
+  throw new RefusedError(
+    `${path} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
+    { precondition: 'snapshot-decryptable' },
+  )
+}
+
+/** Returns the SHA-256 of a file. Throws `ActionError` if the file does not exist. */
+async function digestOf(host: RemoteHost, path: string): Promise<string> {
+  const { code, stdout, stderr } = await host.exec({
+    reads: true,
+    argv: [
+      'sh',
+      '-c',
+      `${digestFunction}\n[ -f "$1" ] || { echo 'there is no such file' >&2; exit 1; }\ndigest <"$1"`,
+      'digest',
+      path,
+    ],
+    privileged: true,
+    timeoutMs: 30 * 60_000,
+  })
+  if (code === 0) return stdout.trim()
+  throw new ActionError(`${path} on ${host.name} cannot be read: ${stderr.trim()}.`)
+}
+
+function refuseChanged(backup: Backup | undefined, sha256: string, path: string): void {
+  if (!backup || backup.manifest.sha256 === sha256) return
+  throw new ActionError(
+    `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,
+  )
+}
+
+function theSame(digests: readonly string[], path: string): string {
+  const [first = '', ...others] = digests
+  if (others.every((digest) => digest === first)) return first
+  throw new ActionError(`The copies of ${path} differ (SHA-256 ${digests.join(', ')}). Retry.`)
+}

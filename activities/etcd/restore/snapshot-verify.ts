@@ -1,0 +1,114 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { defineAction } from '../../engine/action/action.ts'
+import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
+import { minorOf } from '../client/versions.ts'
+import { ActionError } from '../../common/failure.ts'
+import { hostFacts } from '../host/facts.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+
+export const snapshotVerify = defineAction({
+  name: 'snapshot.verify',
+  title: 'verify the snapshot',
+  doc: "Checks a snapshot file on a host: its own SHA-256, that etcdutl (etcdctl before 3.5) can read it, that the host's etcd is new enough for the data, and that the snapshot names a member of this cluster. An older etcd does not start with newer data, or, before 3.6, starts and damages it.",
+  effect: 'read',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster to restore'),
+    host: z.string().describe('The host that has the snapshot'),
+    path: z.string().describe('Path of the snapshot on that host; it must not be encrypted'),
+    sha256: z
+      .string()
+      .regex(/^([0-9a-f]{64})?$/)
+      .default('')
+      .describe(
+        'SHA-256 of the file, if snapshot.distribute has just checked it. Else the file is read once more',
+      ),
+  }),
+  output: z.strictObject({
+    ok: z.boolean().describe('The snapshot can be restored on this host: `whole`, `fits` and `own` are true'),
+    why: z.string().describe('Why it cannot, as a sentence; "" if it can'),
+    whole: z.boolean().describe('Its own SHA-256 is right, and etcdutl can read it'),
+    fits: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
+    own: z.boolean().describe('It names a member that this cluster has in the inventory'),
+    members: z.array(z.string()).describe('Names of the members in the snapshot'),
+    revision: z.int().describe('Revision of the snapshot'),
+    totalKey: z.int().describe('Count from etcdutl: keys since 3.6, entries of all buckets before'),
+    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+    storageVersion: z.string().describe('Storage version of the data; "" before etcd 3.6'),
+    etcdVersion: z.string().describe("Version of the host's etcd"),
+    sizeBytes: z.int().describe('Size of the file'),
+    sha256: z.string().describe('SHA-256 of the whole file'),
+  }),
+  example: { cluster: 'demo', host: 'host-1', path: '/var/lib/quorate/backups/demo.db' },
+  timeoutMs: 30 * 60_000,
+  run: async ({ cluster: name, host: hostName, path, sha256 }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const layout = layoutOn(cluster, hostName)
+    const host = context.host(hostName)
+    const [{ etcd: etcdVersion = '' }, { code, stdout, stderr }] = await Promise.all([
+      hostFacts(host, layout),
+      host.exec({
+        reads: true,
+        argv: ['sh', '-c', script, 'verify', layout.binDir, path, sha256],
+        privileged: true,
+        timeoutMs: 30 * 60_000,
+      }),
+    ])
+    if (code !== 0 && code !== 85)
+      throw new ActionError(`${path} on ${hostName} could not be read: ${stderr.trim()}`)
+    if (code === 85) return { ...unreadable, etcdVersion, why: `${path} on ${hostName}: ${stderr.trim()}.` }
+    const lines = stdout.split('\n').filter(Boolean)
+    const facts = snapshotFacts(lines, hostName)
+    const storageVersion = facts.storageVersion || lineOf(lines, 'data')
+    const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
+    const where = `${path} on ${hostName}`
+    const tooOld = whyTooOld(where, etcdVersion, storageVersion)
+    const foreign = whyForeign(where, cluster, members)
+    const [fits, own] = [tooOld === '', foreign === '']
+    const why = tooOld || foreign
+    return { ...facts, ok: fits && own, why, whole: true, fits, own, members, storageVersion, etcdVersion }
+  },
+})
+
+const unreadable = {
+  ok: false,
+  whole: false,
+  fits: false,
+  own: false,
+  members: [],
+  revision: 0,
+  totalKey: 0,
+  hash: '',
+  storageVersion: '',
+  sizeBytes: 0,
+  sha256: '',
+}
+
+/** Returns a sentence if a host's etcd is older than the data of a snapshot, else "". */
+export function whyTooOld(where: string, etcdVersion: string, storageVersion: string): string {
+  if (storageVersion === '') return ''
+  if (etcdVersion !== '' && minorOf(etcdVersion) >= minorOf(storageVersion)) return ''
+  return `${where} has data of etcd ${storageVersion}, and the host has ${etcdVersion === '' ? 'no etcd' : `etcd ${etcdVersion}`}: install the version that the snapshot was taken from.`
+}
+
+function whyForeign(where: string, cluster: Cluster, members: readonly string[]): string {
+  if (members.some((member) => Object.hasOwn(cluster.members, member))) return ''
+  const named = members.length === 0 ? 'no member' : members.join(', ')
+  return `${where} belongs to another cluster: it names ${named}, and none of the members of ${cluster.name}.`
+}
+
+/**
+ * Arguments: directory of etcd's programs, snapshot, its SHA-256 if known. Finds members and storage version as text in
+ * the database pages.
+ */
+const script = String.raw`
+bin=$1
+fail() { echo "$1" >&2; exit 85; }
+${snapshotFunctions}
+verify_snapshot "$2" "$3"
+LC_ALL=C grep -aF storageVersion "$2" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' | sed 's/storageVersion/data /' | sort -u | tail -n 1 &
+LC_ALL=C grep -aF '"peerURLs":' "$2" | LC_ALL=C grep -aoE '"peerURLs":\[("[^"]{0,300}",?){1,9}\](,"isLearner":true)?,"name":"[^"]{1,200}"' | sed 's/.*"name":"\(.*\)"$/member \1/' | sort -u | head -n 50
+wait
+exit 0
+`

@@ -1,0 +1,60 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { backupViews } from '../backup/view.ts'
+import { hostsOf } from '../client/pool.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { compareCopies } from './compare-copies.ts'
+import { examineQuorum } from '../guard/quorum-lost.ts'
+import { surveyHost } from './survey-host.ts'
+import { clusterIdOf, judgeSurvey } from './survey-judge.ts'
+import { completeSurvey, survey } from './survey-view.ts'
+
+export const recoverSurvey = defineAction({
+  name: 'recover.survey',
+  title: 'see what is left',
+  doc: 'Examines what is left of a cluster that has lost its quorum: the state of each host, its data and its log, and all backups. Reports what would be lost with each way to recover: a new cluster from the most advanced data directory, or a restore of the newest sound backup. Recommends one of them. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    verify: z.int().min(0).default(1).describe('Number of the newest backups to read in full'),
+    compare: z
+      .boolean()
+      .default(false)
+      .describe('Compare the data of stopped members, which reads each database once more'),
+  }),
+  output: survey,
+  // Tests of runbooks may leave these outputs out.
+  complete: completeSurvey,
+  example: { cluster: 'demo' },
+  timeoutMs: 30 * 60_000,
+  retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
+  run: async ({ cluster: name, verify, compare }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const [quorum, hosts, kept] = await Promise.all([
+      examineQuorum(context, cluster),
+      Promise.all(hostsOf(cluster).map((host) => surveyHost(context, cluster, host))),
+      backupViews(context, cluster, verify),
+    ])
+    const compared = compare ? await compareCopies(context, cluster, hosts) : { differ: '', unknown: [] }
+    // A store can hold backups of another cluster with the same name.
+    const clusterId = clusterIdOf(hosts, kept.backups)
+    const missed =
+      kept.newest.clusterId !== clusterId && kept.backups.some((backup) => backup.clusterId === clusterId)
+    const own = missed ? await backupViews(context, cluster, verify, clusterId) : kept
+    const { backups, newest, unknown } = own.newest.path === '' ? kept : own
+    return judgeSurvey({
+      lost: quorum.recoverable,
+      verdict: quorum.lost,
+      why: quorum.why,
+      voters: quorum.voters,
+      waiting: quorum.waiting,
+      majorityRunsUnread: quorum.majorityRunsUnread,
+      hosts,
+      backups,
+      newestBackup: newest,
+      differ: compared.differ,
+      unknown: [...unknown, ...compared.unknown],
+    })
+  },
+})

@@ -1,0 +1,80 @@
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Precondition } from '../../engine/action/action.ts'
+import { no, unknown, yes } from '../../common/answer.ts'
+import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'
+import { dataOn, type OnHost, stoppingActions } from '../data/preconditions.ts'
+import { isClosed } from '../host/data-directories.ts'
+import { logApart } from '../../host/files/names.ts'
+import { scratchOn } from '../../host/files/places.ts'
+import { diskUsage } from '../host/facts.ts'
+import { hasRoom, type Need, sizeOnHost } from '../../host/inspect/room.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { snapshotNeed } from './preconditions.ts'
+import { isThrowawayNoted } from './throwaway.ts'
+
+const inputs = ['cluster', 'host']
+
+export const memberData: Precondition<OnHost> = {
+  name: 'survivor-has-data',
+  requires: 'The inventory has a member on the host, and its data directory has a log.',
+  inputs,
+  establishedBy: ['dir.restore'],
+  check: async (asked, context) => {
+    // The throw-away etcd writes its name into the membership.
+    if (memberOn(clusterNamed(context.inventory, asked.cluster), asked.host) === undefined)
+      return no(
+        `${asked.host} has no member of ${asked.cluster} in the inventory, so the owner of its data is unknown.`,
+      )
+    const { dataDir, dirs } = await dataOn(asked, context)
+    if (dirs.inPlace?.unreadable !== undefined) return unknown(dirs.inPlace.unreadable)
+    return dirs.inPlace?.identity ? yes : no(`${dataDir} on ${asked.host} has no data of a member.`)
+  },
+}
+
+export const survivorStopped: Precondition<OnHost> = {
+  name: 'survivor-stopped',
+  requires: 'The lock of the database shows that no process has it open, unless this step has begun already.',
+  inputs,
+  establishedBy: stoppingActions,
+  check: async (asked, context) => {
+    const { host, dirs } = await dataOn(asked, context)
+    const answer = isClosed(dirs, asked.host)
+    return answer.is === 'yes' || !(await isThrowawayNoted(context, host, 'force')) ? answer : yes
+  },
+}
+
+/** `purpose` is that of `scratchOn`. A trial also writes a snapshot. */
+export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHost> => ({
+  name: 'room-for-copy',
+  requires: 'The disk of the data has room for a copy of it.',
+  inputs,
+  check: async ({ cluster, host: name }, context) => {
+    const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
+    const copy = await scratchOn(host, layout, purpose, context.run)
+    const argv = ['sh', '-c', '[ -d "$1" ] || [ -d "$1.part" ]', 'begun', copy]
+    if ((await host.exec({ reads: true, argv, privileged: true })).code === 0) return yes
+    const { copy: need, databaseBytes } = await survivorNeeds(host, layout)
+    return hasRoom(host, purpose === 'try' ? [need, snapshotNeed(host, databaseBytes)] : [need])
+  },
+})
+
+/** Returns what a copy of a member's data needs, and the size of its database, which its snapshot has too. */
+export async function survivorNeeds(
+  host: RemoteHost,
+  layout: EtcdLayout,
+): Promise<{ readonly copy: Need; readonly databaseBytes: number }> {
+  const { dataDir } = layout
+  const log = logApart(layout)
+  const [dataBytes, logBytes, databaseBytes = 0] = await Promise.all([
+    diskUsage(host, dataDir),
+    log === undefined ? 0 : diskUsage(host, log),
+    sizeOnHost(host, `${dataDir}/member/snap/db`),
+  ])
+  const copy = {
+    directory: dataDir,
+    asCopy: true,
+    bytes: dataBytes + logBytes,
+    what: 'a copy of the data',
+  } as const
+  return { copy, databaseBytes }
+}

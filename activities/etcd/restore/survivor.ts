@@ -1,0 +1,232 @@
+import { z } from 'zod'
+import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
+import { clientUrl } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
+import { dataDirectories } from '../host/data-directories.ts'
+import { peerUrlsFor } from '../config/member-urls.ts'
+import { scratchOn } from '../../host/files/places.ts'
+import { ownerOnHost } from '../host/owner.ts'
+import { entryFunctions } from '../../host/inspect/place-functions.ts'
+import { ActionError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn, memberOn } from '../../common/look-up.ts'
+import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
+import { othersFenced } from './fence.ts'
+import { logInPlace } from '../config/logs-elsewhere.ts'
+import { programsInstalled, runbookForLoss } from './preconditions.ts'
+import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
+import { runThrowaway } from './throwaway.ts'
+import { throwawayFacts } from './throwaway-answers.ts'
+import { throwawayReport } from './throwaway-script.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster whose data it is'),
+  host: z.string().describe('The host with the data directory'),
+})
+const facts = {
+  memberId: z.string().describe('Member ID in the data, lower-case hex'),
+  clusterId: z.string().describe('Cluster ID in the data, lower-case hex'),
+  version: z.string().describe('Version of the etcd that opened the data'),
+  revision: z.int().describe('The newest revision in database and log'),
+  keys: z.int().describe('Number of keys'),
+  kvHash: z.string().describe('Hash of the keys at that revision, eight hex digits'),
+  compactRevision: z
+    .int()
+    .describe('The revision that the data is compacted to; hashes are only comparable at the same one'),
+}
+const shared = { subject: ['host', 'cluster'], example: { cluster: 'demo', host: 'host-1' } }
+const limitMs = 60 * 60_000
+
+type Input = z.output<typeof input>
+
+export const survivorTry = defineAction({
+  name: 'survivor.try',
+  title: "try a survivor's data",
+  doc: 'Copies the data directory of a stopped member, starts a throw-away etcd with the copy and --force-new-cluster on loopback, and reports its data. Takes a verified snapshot and removes the copy. Does not change the data directory.',
+  effect: 'change',
+  input,
+  ...shared,
+  output: z.strictObject({
+    ...facts,
+    path: z.string().describe("Path of the verified snapshot of the member's data"),
+    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+    sizeBytes: z.int().describe('Size of the snapshot'),
+    sha256: z.string().describe('SHA-256 of the whole snapshot'),
+  }),
+  timeoutMs: limitMs,
+  preconditions: [
+    loginReadable,
+    logInPlace,
+    memberData,
+    survivorStopped,
+    programsInstalled,
+    roomForCopy('try'),
+  ],
+  run: async (asked, context) => {
+    const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
+    const copy = await scratchOn(host, layout, 'try', context.run)
+    const file = plainName(`${asked.cluster}-survivor-${asked.host}-${context.run.key}.db`)
+    const path = `${host.workDir}/backups/${file}`
+    const words = [data.path, copy, name, path, ...log]
+    const lines = await runThrowaway(context, {
+      host,
+      layout,
+      part: 'try',
+      script: tryScript,
+      words,
+      login,
+      limitMs,
+    })
+    const { members: _, ...seen } = throwawayFacts(lines, asked.host)
+    const { hash, sizeBytes, sha256, revision } = snapshotFacts(lines, asked.host)
+    // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
+    if (Math.max(1, revision) !== seen.revision) {
+      throw new ActionError(
+        `The copy of ${data.path} on ${asked.host} had revision ${seen.revision}, and its snapshot has ${revision}. Something wrote to the copy: find out what runs there, then retry.`,
+      )
+    }
+    return { ...seen, path, hash, sizeBytes, sha256 }
+  },
+})
+
+export const survivorForce = defineAction({
+  name: 'survivor.force',
+  title: "make a new cluster of one from a survivor's data",
+  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URLs from its configuration and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
+  effect: 'destroy',
+  ...shared,
+  input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
+  output: z.strictObject({
+    ...facts,
+    peerUrls: z.array(z.string()).describe("The member's peer URLs"),
+    peerUrlsBefore: z.array(z.string()).describe("The member's former peer URLs"),
+    kept: z.string().describe('Path of the copy of the former data directory'),
+  }),
+  timeoutMs: limitMs,
+  foresees: ({ host }, model) => aloneOn(model, host),
+  preconditions: [
+    runbookForLoss,
+    loginReadable,
+    logInPlace,
+    memberData,
+    survivorStopped,
+    othersFenced,
+    programsInstalled,
+    roomForCopy('before-force'),
+  ],
+  run: async (asked, context) => {
+    const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
+    const [kept, owner, peers] = await Promise.all([
+      scratchOn(host, layout, 'before-force', context.run),
+      ownerOnHost(host, layout),
+      peerUrlsFor(context, clusterNamed(context.inventory, asked.cluster), {
+        from: asked.host,
+        host: asked.host,
+      }),
+    ])
+    const id = data.identity?.memberId ?? ''
+    const words = [data.path, kept, name, id, peers.join(','), clientUrl(layout), owner, ...log]
+    const lines = await runThrowaway(context, {
+      host,
+      layout,
+      part: 'force',
+      script: forceScript,
+      words,
+      login,
+      limitMs,
+    })
+    const cut = lines.findIndex((line) => line.startsWith('mended'))
+    const before = throwawayFacts(lines.slice(0, cut), asked.host)
+    const { members, ...after } = throwawayFacts(lines.slice(cut + 1), asked.host)
+    const [own, stranger] = members
+    if (own?.id !== after.memberId || stranger !== undefined) {
+      throw new ActionError(
+        `${asked.host} should be the only member of its new cluster, but the membership is ${members.map(({ name: other, id }) => other || id).join(', ')}. etcd ${after.version} has this fault if the cluster had learners: use etcd 3.5.25, 3.6.6 or newer there, or restore a snapshot.`,
+      )
+    }
+    return {
+      ...after,
+      peerUrls: [...own.peerUrls],
+      peerUrlsBefore: [...(before.members[0]?.peerUrls ?? [])],
+      kept,
+    }
+  },
+})
+
+/** Returns a member's data directory and what a throw-away etcd needs for it. */
+async function stoppedMember({ cluster: clusterName, host: on }: Input, context: ActionContext) {
+  const cluster = clusterNamed(context.inventory, clusterName)
+  const layout = layoutOn(cluster, on)
+  const name = memberOn(cluster, on) ?? on
+  const host = context.host(on)
+  const { inPlace: data } = await dataDirectories(host, layout)
+  if (!data) throw new ActionError(`${layout.dataDir} on ${on} has vanished. Find out who removed it.`)
+  const log = layout.walDir === undefined ? [] : [data.log]
+  return { host, layout, name, data, log, login: await loginOf(cluster) }
+}
+
+/**
+ * Shell function that copies the data of a directory. Arguments: data directory, target, and the directory of a separate
+ * log, which the copy gets in its usual place. It follows links, or etcd would write through them to the original.
+ */
+export const copyFunction = String.raw`${entryFunctions}
+copy_data() {
+  mkdir -p "$2" || return 1
+  for entry in "$1"/* "$1"/.*; do
+    ! is_data "$entry" || [ "$entry" = "$3" ] || cp -RLp "$entry" "$2/" || return 1
+  done
+}
+copy_directory() {
+  rm -rf "$2" && copy_data "$1" "$2" "$3" || fail "$1 could not be copied to $2"
+  [ -z "$3" ] || { rm -rf "$2/member/wal" && copy_data "$3" "$2/member/wal"; } || fail "$3 could not be copied to $2"
+}
+`
+
+/** Arguments: data directory, target of the copy, member's name, snapshot, directory of a separate log. */
+const tryScript = String.raw`
+${throwawayReport}
+${snapshotFunctions}
+${copyFunction}
+data=$1 copy=$2 name=$3 snapshot=$4 log=$5
+throwaway_clean() { rm -rf "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
+throwaway_begin
+mkdir -p "$(dirname "$snapshot")" || exit 1
+copy_directory "$data" "$copy" "$log"
+throwaway_start "$copy" "$name" --force-new-cluster
+throwaway_report
+rm -f "$snapshot.unverified"
+ctl snapshot save "$snapshot.unverified" >&2 || fail 'the snapshot of the copy failed'
+throwaway_stop
+verify_snapshot "$snapshot.unverified"
+mv "$snapshot.unverified" "$snapshot" || exit 1
+`
+
+/**
+ * Arguments: data directory, path for the copy, member's name, member's ID, peer URL, client URL, owner or "", directory
+ * of a separate log. The copy gets its final name once it is complete, so a retry never replaces it with changed data.
+ */
+const forceScript = String.raw`
+${throwawayReport}
+${copyFunction}
+data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 owner=$7 log=$8
+throwaway_clean() { rm -rf "$kept.part"; }
+throwaway_begin
+if [ ! -d "$kept" ]; then
+  copy_directory "$data" "$kept.part" "$log"
+  mv "$kept.part" "$kept" || exit 1
+fi
+give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; } || fail "$data could not be given to $owner"
+throwaway_start "$data" "$name" --force-new-cluster ${'$'}{log:+--wal-dir="$log"}
+throwaway_report
+echo mended
+# The alarm would keep the member unhealthy, and no other could join. A database that is still too full raises it again.
+if ctl alarm list | grep -q NOSPACE; then
+  ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2 || fail 'the alarm NOSPACE could not be disarmed'
+fi
+ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
+throwaway_report
+throwaway_stop
+[ -z "$log" ] || give "$log" "$throwaway_ids"
+`

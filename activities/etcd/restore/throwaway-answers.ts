@@ -1,0 +1,58 @@
+import { z } from 'zod'
+import { hex32, keysHash, lineOf } from '../backup/snapshot-script.ts'
+import { urls } from '../client/answers.ts'
+import { ActionError } from '../../common/failure.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
+
+/** A throw-away etcd's report on its data. IDs are in lower-case hex. */
+export interface ThrowawayFacts {
+  readonly memberId: string
+  readonly clusterId: string
+  readonly version: string
+  readonly revision: number
+  /** Number of keys at that revision. */
+  readonly keys: number
+  /** Hash of the keys at that revision, eight hex digits. Comparable only at the same `compactRevision`. */
+  readonly kvHash: string
+  readonly compactRevision: number
+  readonly members: readonly {
+    readonly id: string
+    readonly name: string
+    readonly peerUrls: readonly string[]
+  }[]
+}
+
+/** Parses the output of `throwaway_report`. Throws `ActionError` for unexpected output. */
+export function throwawayFacts(lines: readonly string[], host: string): ThrowawayFacts {
+  try {
+    const [{ Status }] = states.parse(parse(lineOf(lines, 'state')))
+    const [{ HashKV }] = keysHash.parse(parse(lineOf(lines, 'kvhash')))
+    const { members } = memberList.parse(parse(lineOf(lines, 'members')))
+    return {
+      memberId: Status.header.member_id,
+      clusterId: Status.header.cluster_id,
+      version: Status.version,
+      revision: Status.header.revision,
+      keys: Number(lineOf(lines, 'count')),
+      kvHash: hex32(HashKV.hash),
+      compactRevision: HashKV.compact_revision,
+      members: members.map(({ ID, name, peerURLs }) => ({ id: ID, name, peerUrls: peerURLs })),
+    }
+  } catch (cause) {
+    if (!(cause instanceof z.ZodError) && !(cause instanceof SyntaxError)) throw cause
+    const output = redactedEnd(lines.join(' | '), 500)
+    throw new ActionError(`Unexpected output of a throw-away etcd on ${host}: ${output}`, { cause })
+  }
+}
+
+/** Parses JSON of etcdctl. Quotes its 64-bit IDs first, because JavaScript would round such numbers. */
+function parse(json: string): unknown {
+  return JSON.parse(json.replace(/(":|[[,])(\d{15,})(?=[,}\]])/g, '$1"$2"'))
+}
+
+const id = z.union([z.string(), z.number()]).transform((decimal) => BigInt(decimal).toString(16))
+const header = z.object({ cluster_id: id, member_id: id, revision: z.number().default(0) })
+const states = z.tuple([z.object({ Status: z.object({ header, version: z.string() }) })])
+const memberList = z.object({
+  members: z.array(z.object({ ID: id, name: z.string().default(''), peerURLs: urls.default([]) })),
+})

@@ -1,0 +1,47 @@
+import { z } from 'zod'
+import { defineAction } from '../../engine/action/action.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import { minorOf } from '../client/versions.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { settingsCheck } from './check.ts'
+import { whyNotDowngrade } from './judge-downgrade.ts'
+import { leaderLast, order, staged } from './upgrade-check.ts'
+
+export const downgradeCheck = defineAction({
+  name: 'etcd.downgrade.check',
+  title: 'check that the cluster can go down a minor version',
+  doc: 'Checks whether a cluster can be downgraded to a version: only one minor version at a time, and only if every member answers. On hosts where the version is staged, also checks that it accepts the present settings. Reports each obstacle, and the order for the members: followers by name, the leader last. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster', 'version'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    version: z.string().describe('The version to reach, such as 3.5.35'),
+  }),
+  output: z.strictObject({
+    problems: z.array(z.string()).describe('The obstacles, one sentence each'),
+    clusterVersion: z.string().describe('The cluster version after the downgrade, such as 3.5.0'),
+    staged,
+    order,
+  }),
+  example: { cluster: 'demo', version: '3.5.35' },
+  timeoutMs: 180_000,
+  run: async ({ cluster: name, version }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
+    const members = await Promise.all(
+      seen.members
+        .filter(({ host }) => host !== '')
+        .map(async ({ name: member, host, version: runs }) => {
+          const { staged, problems } = await settingsCheck(context, cluster, host, version)
+          return { name: member, version: runs, refused: problems, staged }
+        }),
+    )
+    const { clusterVersion, downgradeTo } = seen
+    return {
+      problems: [...whyNotDowngrade({ cluster: name, to: version, clusterVersion, downgradeTo, members })],
+      clusterVersion: `3.${minorOf(version)}.0`,
+      staged: members.every(({ staged }) => staged),
+      order: leaderLast(seen, ({ version: runs }) => runs !== version),
+    }
+  },
+})

@@ -1,0 +1,144 @@
+import type { ActionContext } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { ActionError } from '../../common/failure.ts'
+import { withLocalPrograms } from '../../host/files/local-path.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { type HeldImage, isPinned, storedName, versionOfImage } from './image-name.ts'
+
+interface Needed {
+  readonly host: RemoteHost
+  readonly image: string
+}
+
+/** Makes sure that the container runtime of a host has an image. Pulls it if necessary. */
+export async function bringImage(context: ActionContext, { host, image }: Needed): Promise<void> {
+  const there = await host.exec({ reads: true, argv: script('has', image), privileged: true })
+  if (there.code === 0) return
+  context.progress({ text: `${host.name}: ${image}` })
+  const key = jobKey(context, `${isPinned(image) ? 'pinned' : 'image'}-${versionOfImage(image)}`)
+  await host.job(key, { argv: script(pullScript, image) }, { signal: context.signal })
+}
+
+/** Returns the images of a host that have a version in their name. Throws `ActionError` if they cannot be listed. */
+export async function heldImages(host: RemoteHost, version: string): Promise<readonly HeldImage[]> {
+  const argv = ['sh', '-c', `${runtimeFunctions}${listScript}`, 'images', '', '', version]
+  const exited = await host.exec({ reads: true, argv, privileged: true })
+  if (exited.code !== 0)
+    throw new ActionError(`The container images on ${host.name} could not be listed: ${whyFailed(exited)}.`)
+  return [...exited.stdout.matchAll(/^([\w./:@-]+) (sha256:[0-9a-f]{64})?/gm)].map(
+    ([, name = '', digest]) => ({
+      name,
+      digest,
+    }),
+  )
+}
+
+/**
+ * Copies the programs in an image to a directory of the host, which needs no network. Some images have no etcdutl. With
+ * `all`, these are not copied. Returns true if the programs were copied.
+ */
+export async function programsFromImage(
+  context: ActionContext,
+  { host, image, directory, all }: Needed & { readonly directory: string; readonly all: boolean },
+): Promise<boolean> {
+  const argv = script(copyScript, image, directory, all ? 'all' : 'some')
+  const { stdout } = await host.job(
+    jobKey(context, `programs-${versionOfImage(image)}`),
+    { argv },
+    { signal: context.signal },
+  )
+  return stdout.trim() === 'copied'
+}
+
+const script = (text: string, image: string, ...words: readonly string[]) => [
+  ...['sh', '-c', `${runtimeFunctions}${text}`, 'image'],
+  ...[image, storedName(image), ...words],
+]
+
+/**
+ * Shell functions for whatever container runtime a host has. The first arguments are an image as a manifest names it, and as
+ * containerd does. containerd keeps the images of a kubelet in the namespace k8s.io. crictl comes first for a pull, because
+ * it uses the mirrors and passwords that the kubelet uses.
+ * Source: containerd, docs/cri/crictl.md and `ctr images --help`.
+ */
+const runtimeFunctions = String.raw`${withLocalPrograms}
+image=$1 stored=$2
+shift 2
+fail() { echo "$1" >&2; exit 91; }
+with() { command -v "$1" >/dev/null 2>&1; }
+contained() { with ctr && [ -S /run/containerd/containerd.sock ]; }
+images() { ctr --namespace k8s.io images "$@"; }
+has() {
+  if contained; then images ls --quiet | grep -qxF -e "$stored"
+  elif with crictl; then crictl inspecti "$image" >/dev/null 2>&1
+  elif with podman; then podman image exists "$image"
+  else docker image inspect "$image" >/dev/null 2>&1; fi
+}
+`
+
+/** Argument: a version. Prints a line `NAME DIGEST` for each image. */
+const listScript = String.raw`
+format='{{.Repository}}:{{.Tag}} {{.Digest}}'
+if contained; then all=$(images ls) && all=$(printf '%s\n' "$all" | awk '{ print $1, $3 }')
+elif with crictl; then all=$(crictl images --digests --no-trunc) && all=$(printf '%s\n' "$all" | awk '{ print $1 ":" $2, $3 }')
+elif with podman; then all=$(podman images --digests --format "$format")
+elif with docker; then all=$(docker images --digests --format "$format")
+else fail 'there is no ctr, crictl, podman or docker. Install the one for the container runtime of the kubelet'
+fi || exit 1
+printf '%s\n' "$all" | grep -F -e "$1"
+exit 0
+`
+
+/** The kubelet finds a pinned image only under its digest. One that was imported has only its tag, and gets that name too. */
+const pullScript = String.raw`
+pull() {
+  if with crictl; then crictl pull "$image"
+  elif contained; then
+    if [ -d /etc/containerd/certs.d ]; then images pull --hosts-dir /etc/containerd/certs.d "$stored"
+    else images pull "$stored"; fi
+  elif with podman; then podman pull "$image"
+  else docker pull "$image"; fi
+}
+if contained; then
+  same=$(images ls | awk -v digest="${'$'}{stored##*@}" '$3 == digest { print $1; exit }')
+  [ -z "$same" ] || { images tag "$same" "$stored" >/dev/null && exit 0; }
+fi
+said=$(pull 2>&1 </dev/null) && exit 0
+has || fail "this host has no image $image, and cannot pull it: $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300). Load it there, for example with: ctr --namespace k8s.io images import FILE"
+`
+
+/** Arguments: the directory, and `all` or `some`. */
+const copyScript = String.raw`
+to=$1 half=$1.half
+rm -rf "$half" && mkdir -p "$half" || exit 1
+chmod 0755 "$half"
+take() {
+  for name in etcd etcdctl etcdutl; do
+    for place in usr/local/bin usr/bin bin; do
+      [ -f "$1/$place/$name" ] || continue
+      cp "$1/$place/$name" "$half/$name" && chmod 0755 "$half/$name" || return 1
+      break
+    done
+  done
+  [ -f "$half/etcd" ]
+}
+copied=no
+if contained; then
+  root=$(mktemp -d) || exit 1
+  images mount "$stored" "$root" >/dev/null && take "$root" && copied=yes
+  images unmount --rm "$root" >/dev/null
+  rmdir "$root"
+elif with podman; then
+  root=$(podman image mount "$image") && take "$root" && copied=yes
+  podman image unmount "$image" >/dev/null
+elif with docker; then
+  made=$(docker create "$image" etcd) && mkdir "$half/root" &&
+    docker cp "$made:/usr/local/bin" - | tar -x -C "$half/root" && mv "$half"/root/bin/etcd* "$half/" && copied=yes
+  docker rm "$made" >/dev/null
+  rm -rf "$half/root"
+fi
+[ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
+if [ "$2" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
+rm -rf "$to"
+mv "$half" "$to" && echo copied
+`

@@ -1,0 +1,114 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
+import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { minorOf } from '../client/versions.ts'
+import { canStage, isPod, sourceOf } from './can-stage.ts'
+import { etcdProgram } from './programs.ts'
+import { membersSharing } from './shared-programs.ts'
+import { stageOn } from './stage.ts'
+import { canSwitch, switchPrograms } from './switch.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  host: z.string().describe('The host that is to run a member'),
+  from: z.string().describe('The host of a member, whose version it gets'),
+})
+type Asked = z.output<typeof input>
+
+export const binaryMatch = defineAction({
+  name: 'etcd.binary.match',
+  title: "give a host the members' version of etcd",
+  doc: 'Gives a host the version of etcd that another one has, as etcd.binary.stage and etcd.binary.switch do. Does nothing if both have the same version, or if only the patch differs and that cannot be had. A static pod needs nothing, because it gets its image with its manifest. etcd.binary.restore switches back.',
+  effect: 'change',
+  subject: ['host', 'from'],
+  input,
+  output: z.strictObject({
+    version: z.string().describe('The version on the host; "" if it was not looked at'),
+    former: z.string().describe('Its version before this step; "" if there was none that runs'),
+    changed: z.boolean().describe('True if the host got another version'),
+  }),
+  example: { cluster: 'demo', host: 'host-4', from: 'host-1' },
+  timeoutMs: 30 * 60_000,
+  preconditions: [
+    {
+      name: 'programs-obtainable',
+      requires: 'The host has the same minor version, or can get the same version and be switched to it.',
+      inputs: ['cluster', 'host', 'from'],
+      check: async (asked, context) => (await outlookOf(context, asked)).answer,
+    },
+  ],
+  run: async (asked, context) => {
+    const { host } = asked
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const { version, former, changes, answer } = await outlookOf(context, asked)
+    if (answer.is !== 'yes') throw new RefusedError(answer.why, { precondition: 'programs-obtainable' })
+    if (changes) {
+      await stageOn(context, { cluster, host, version })
+      await switchPrograms(context, cluster, host, version)
+    }
+    return { version, former, changed: changes }
+  },
+})
+
+/** What `etcd.binary.match` would do. */
+interface VersionOutlook {
+  /** The version that the host has afterwards; "" if that is unknown. */
+  readonly version: string
+  /** The version that it has now; "" without an etcd that runs. */
+  readonly former: string
+  readonly changes: boolean
+  /** Whether the host can run a member afterwards, as far as its version goes. */
+  readonly answer: Answer
+}
+
+/** Returns what `etcd.binary.match` would do. Only reads, and reports a host that fails as unknown. */
+export async function outlookOf(context: ActionContext, asked: Asked): Promise<VersionOutlook> {
+  const looked = await attempt(() => compare(context, asked))
+  return 'value' in looked
+    ? looked.value
+    : { version: '', former: '', changes: false, answer: unknown(looked.why) }
+}
+
+async function compare(
+  context: ActionContext,
+  { cluster: name, host, from }: Asked,
+): Promise<VersionOutlook> {
+  const cluster = clusterNamed(context.inventory, name)
+  const versionOn = async (on: string) =>
+    (await etcdProgram(context.host(on), layoutOn(cluster, on).binDir))?.version ?? ''
+  const former = await versionOn(host)
+  const stays = (answer: Answer) => ({ version: former, former, changes: false, answer })
+  if (host === from || isPod(cluster, host)) return stays(yes)
+  const version = await versionOn(from)
+  if (version === '')
+    return stays(
+      unknown(
+        `The version of etcd that ${host} needs is unknown: ${from} has no etcd that runs in ${layoutOn(cluster, from).binDir}. Correct binDir in the inventory.`,
+      ),
+    )
+  if (version === former) return stays(yes)
+  const possible = await canGet(context, cluster, host, version)
+  if (possible.is === 'yes') return { version, former, changes: true, answer: yes }
+  if (former !== '' && minorOf(former) === minorOf(version)) return stays(yes)
+  const has = former === '' ? `no etcd that runs in ${layoutOn(cluster, host).binDir}` : `etcd ${former}`
+  const why = `${host} has ${has}, and ${from} has ${version}. Install that version on ${host}, because the run cannot: ${possible.why}`
+  return stays({ is: possible.is, why })
+}
+
+async function canGet(
+  context: ActionContext,
+  cluster: Cluster,
+  host: string,
+  version: string,
+): Promise<Answer> {
+  if (layoutOn(cluster, host).service.manager === 'docker')
+    return no(`The container on ${host} has its own image.`)
+  const [sharing] = membersSharing(context.inventory, cluster, host)
+  if (sharing !== undefined) return no(`${sharing} uses the same programs.`)
+  const source = await sourceOf(cluster, version)
+  const staging = { cluster, host, version, ...(source && { source }) }
+  return allOf(await Promise.all([canStage(context, staging), canSwitch(context, cluster, host, version)]))
+}

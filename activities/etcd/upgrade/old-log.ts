@@ -1,0 +1,72 @@
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { minorOf } from '../client/versions.ts'
+import { ActionError } from '../../common/failure.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { whyFailed } from '../../host/ssh/remote-host.ts'
+
+/** The part of the log that a member reads when it starts. */
+export interface LogBeginning {
+  /** The cluster version at the time of the newest raft snapshot; "" without a snapshot. */
+  readonly snapshotVersion: string
+  /** True if the log after that snapshot has entries in the format of 3.5 and earlier. */
+  readonly oldForm: boolean
+}
+
+/**
+ * Returns true if etcd 3.7 would panic on the log of a 3.6 member ("unmarshal should never fail"). When etcd starts, it
+ * reads the log after its newest raft snapshot, and 3.7 cannot read the entries about members and versions that 3.5 wrote.
+ * A small cluster that was upgraded from 3.5 to 3.6 can still have such entries, because 3.6 takes a snapshot only every
+ * 10,000 entries (seen with 3.5.35, 3.6.16 and 3.7.3). If the cluster version was 3.6 at the time of the snapshot, no
+ * later entry has the old format.
+ */
+export function needsRenewal({ snapshotVersion, oldForm }: LogBeginning): boolean {
+  const isNewSnapshot = snapshotVersion !== '' && minorOf(snapshotVersion) >= 6
+  return oldForm && !isNewSnapshot
+}
+
+/** Reads the log of a member and applies `needsRenewal`. */
+export async function hasOldLog(
+  context: ActionContext,
+  cluster: Cluster,
+  { host, walDir }: { readonly host: string; readonly walDir: string | undefined },
+): Promise<boolean> {
+  const { dataDir } = layoutOn(cluster, host)
+  const argv = ['sh', '-c', lookScript, 'sh', dataDir, walDir ?? `${dataDir}/member/wal`]
+  const exited = await context.host(host).exec({ reads: true, argv, privileged: true, timeoutMs: 120_000 })
+  const [, snapshotVersion = '', oldForm] = /^snapshot=(\S*)\nold=(yes|no)$/m.exec(exited.stdout) ?? []
+  if (exited.code !== 0 || oldForm === undefined)
+    throw new ActionError(`The write-ahead log of etcd on ${host} could not be read: ${whyFailed(exited)}.`)
+  return needsRenewal({ snapshotVersion, oldForm: oldForm === 'yes' })
+}
+
+/**
+ * Arguments: data directory, directory of the log. The name of a snapshot ends with its raft index, and the name of a log
+ * segment with its first index, both as 16 hex digits. An entry in the old format has the bytes `PUT` and 0x1A.
+ */
+const lookScript = String.raw`
+newest=
+for file in "$1"/member/snap/*.snap; do [ -f "$file" ] && newest=$file; done
+version=
+index=0000000000000000
+if [ -n "$newest" ]; then
+  version=$(LC_ALL=C tr -cd '[:print:]' <"$newest" | LC_ALL=C sed -n 's/.*"Path":"\/0\/version"[^{}]*"Value":"\([0-9.]*\)".*/\1/p')
+  index=$(basename "$newest" .snap)
+  index=$(printf '%s' "$index" | cut -d - -f 2)
+fi
+first=
+for file in "$2"/*.wal; do
+  [ -f "$file" ] || continue
+  begins=$(basename "$file" .wal | cut -d - -f 2)
+  if [ -z "$first" ] || expr "x$begins" '<=' "x$index" >/dev/null; then first=$file; fi
+done
+[ -n "$first" ] || { echo "there is no log segment in $2" >&2; exit 1; }
+old=no
+from=no
+for file in "$2"/*.wal; do
+  [ "$file" != "$first" ] || from=yes
+  [ "$from" = yes ] || continue
+  if LC_ALL=C grep -qF "$(printf 'PUT\032')" "$file"; then old=yes; fi
+done
+printf 'snapshot=%s\nold=%s\n' "$version" "$old"
+`

@@ -1,0 +1,67 @@
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { layoutOn } from '../../common/look-up.ts'
+import { ActionError } from '../../common/failure.ts'
+import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
+import { whyFailed } from '../../host/ssh/remote-host.ts'
+import { presentImage } from './pod-image.ts'
+import { stageOn } from './stage.ts'
+
+/**
+ * A host with static pods has no programs of etcd outside of its containers, and much of what a run does needs them. So
+ * they are brought to the work directory before the first command that names them. `binDir` is then a link to the version
+ * of `presentImage`. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
+ * another address than that of the inventory.
+ */
+export function bringingPrograms(
+  bare: ActionContext,
+  observer?: CommandObserver,
+): (at?: string) => CommandObserver {
+  const brought = new Map<string, Promise<void>>()
+  return (at) => async (sent) => {
+    const cluster = clusterNeeding(bare.inventory, sent)
+    if (cluster !== undefined) {
+      const host: ActionContext['host'] = (name) => bare.host(name, name === sent.host ? at : undefined)
+      const bringing =
+        brought.get(sent.host) ?? inTurn(sent.host, () => bring({ ...bare, host }, cluster, sent.host))
+      brought.set(sent.host, bringing)
+      await bringing
+    }
+    return (await observer?.(sent)) ?? (async () => undefined)
+  }
+}
+
+/** Returns the cluster whose programs a command names, if they must be brought. */
+function clusterNeeding({ clusters }: Inventory, { host, argv }: CommandSent): Cluster | undefined {
+  return Object.values(clusters).find(({ etcd }) => {
+    const layout = Object.hasOwn(etcd, host) ? etcd[host] : undefined
+    if (layout?.service.manager !== 'static-pod') return false
+    return argv.some((word) => word === layout.binDir || word.startsWith(`${layout.binDir}/`))
+  })
+}
+
+/** Steps of a run may use a host at the same time. */
+const turns = new Map<string, Promise<void>>()
+
+function inTurn(host: string, work: () => Promise<void>): Promise<void> {
+  const turn = (turns.get(host) ?? Promise.resolve()).catch(() => undefined).then(work)
+  turns.set(host, turn)
+  return turn
+}
+
+async function bring(context: ActionContext, cluster: Cluster, name: string): Promise<void> {
+  const { binDir, versionsDir = '' } = layoutOn(cluster, name)
+  const { image, version, link } = await presentImage(context, cluster, name)
+  const directory = `${versionsDir}/${version}`
+  if (link === directory) return
+  await stageOn(context, { cluster, host: name, version, image })
+  const argv = ['sh', '-c', linkScript, 'link', directory, binDir]
+  const linked = await context.host(name).exec({ argv, privileged: true })
+  if (linked.code !== 0)
+    throw new ActionError(`${binDir} on ${name} could not be linked to ${directory}: ${whyFailed(linked)}.`)
+}
+
+/** Arguments: the version's directory, binDir. */
+const linkScript = String.raw`
+rm -f "$2.new" && ln -s "$1" "$2.new" && mv -fT "$2.new" "$2"
+`

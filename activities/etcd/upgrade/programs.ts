@@ -1,0 +1,120 @@
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { messageOf } from '../../../dsl/util/text.ts'
+import { digestFunction } from '../../host/files/shell-functions.ts'
+import { ActionError } from '../../common/failure.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+
+export const programNames = ['etcd', 'etcdctl', 'etcdutl'] as const
+export type ProgramName = (typeof programNames)[number]
+
+export interface Program {
+  readonly sha256: string
+  readonly sizeBytes: number
+}
+
+/** The programs in a directory. `etcdutl` is missing in etcd 3.4. */
+export type Programs = Readonly<Partial<Record<ProgramName, Program>>>
+
+/** Returns the names in a directory of the worker's machine; `undefined` if it does not exist. Throws `ActionError`. */
+export function localNames(directory: string): Promise<readonly string[] | undefined> {
+  return readdir(directory).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : unreadable(directory, error),
+  )
+}
+
+export function unreadable(path: string, error: unknown): never {
+  throw new ActionError(`${path} on the worker's machine could not be read: ${messageOf(error)}.`, {
+    cause: error,
+  })
+}
+
+/** Returns the programs in a directory of the worker's machine; `undefined` if the directory does not exist. */
+export async function localPrograms(directory: string): Promise<Programs | undefined> {
+  const names = await localNames(directory)
+  if (!names) return undefined
+  const present = programNames.filter((name) => names.includes(name))
+  const programs = await Promise.all(
+    present.map(async (name) => {
+      const path = join(directory, name)
+      const [sha256, { size: sizeBytes }] = await Promise.all([digestOf(path), stat(path)]).catch(
+        (error: unknown) => unreadable(path, error),
+      )
+      return [name, { sha256, sizeBytes }] as const
+    }),
+  )
+  return Object.fromEntries(programs)
+}
+
+async function digestOf(path: string): Promise<string> {
+  const hash = createHash('sha256')
+  for await (const part of createReadStream(path, { highWaterMark: 1024 * 1024 })) hash.update(part)
+  return hash.digest('hex')
+}
+
+/** The etcd program in a directory of a host. */
+export interface EtcdProgram {
+  /** The version that `etcd --version` prints; missing if etcd does not run. */
+  readonly version?: string
+  /** Why etcd does not run. */
+  readonly whyNot?: string
+}
+
+export interface StagedPrograms extends EtcdProgram {
+  readonly programs: Programs
+}
+
+/** Asks the etcd in a directory of a host for its version. Returns `undefined` if there is no etcd. */
+export async function etcdProgram(host: RemoteHost, directory: string): Promise<EtcdProgram | undefined> {
+  return etcdIn(await look(host, directory, versionScript))
+}
+
+/** Returns the programs in a directory of a host with their version; `undefined` if there is no etcd. */
+export async function remotePrograms(
+  host: RemoteHost,
+  directory: string,
+): Promise<StagedPrograms | undefined> {
+  const lines = await look(host, directory, `${digestsScript}${versionScript}`)
+  const etcd = etcdIn(lines)
+  if (!etcd) return undefined
+  const programs = lines.flatMap((line) => {
+    const [, name, sizeBytes, sha256] = /^program (\w+) (\d+) ([0-9a-f]{64})$/.exec(line) ?? []
+    return isProgram(name) && sha256 !== undefined ? [[name, { sha256, sizeBytes: Number(sizeBytes) }]] : []
+  })
+  return { programs: Object.fromEntries(programs), ...etcd }
+}
+
+async function look(host: RemoteHost, directory: string, script: string): Promise<readonly string[]> {
+  const { code, stdout, stderr } = await host.exec({
+    reads: true,
+    argv: ['sh', '-c', script, 'sh', directory],
+    privileged: true,
+    timeoutMs: 60_000,
+  })
+  if (code === 0) return stdout.split('\n').filter(Boolean)
+  throw new ActionError(`${directory} on ${host.name} could not be read: ${stderr.trim()}.`)
+}
+
+function etcdIn(lines: readonly string[]): EtcdProgram | undefined {
+  const said = lines.find((line) => line.startsWith('said '))?.slice('said '.length)
+  if (said === undefined) return undefined
+  const version = /[Vv]ersion: *v?(\d+\.\d+\.\d+\S*)/.exec(said)?.[1]
+  return version === undefined ? { whyNot: said || 'no output' } : { version }
+}
+
+function isProgram(name: string | undefined): name is ProgramName {
+  return programNames.some((known) => known === name)
+}
+
+/** Argument: directory. */
+const digestsScript = `${digestFunction}
+for name in ${programNames.join(' ')}; do
+  [ -f "$1/$name" ] || continue
+  echo "program $name $(($(wc -c <"$1/$name"))) $(digest <"$1/$name")"
+done
+`
+
+/** Argument: directory. */
+const versionScript = `[ ! -f "$1/etcd" ] || echo "said $("$1/etcd" --version 2>&1 </dev/null | head -n 1)"`

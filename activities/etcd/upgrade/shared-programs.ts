@@ -1,0 +1,28 @@
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { layoutOn } from '../../common/look-up.ts'
+
+/** Returns the other members of all clusters that start from the binDir of a host, as "NAME of CLUSTER". Pure. */
+export function membersSharing({ clusters }: Inventory, own: Cluster, host: string): readonly string[] {
+  const { address, binDir } = layoutOn(own, host)
+  return Object.values(clusters).flatMap(({ name, members, etcd }) =>
+    Object.entries(members)
+      .filter(([, on]) => name !== own.name || on !== host)
+      .filter(([, on]) => etcd[on]?.address === address && etcd[on].binDir === binDir)
+      .filter(([, on]) => etcd[on]?.service.manager !== 'static-pod')
+      .map(([member]) => `${member} of ${name}`),
+  )
+}
+
+/** Returns a warning for each binDir of a cluster from which several members start. Pure. */
+export function sharingWarnings(inventory: Inventory, cluster: Cluster, version: string): readonly string[] {
+  const groups = Object.entries(cluster.members).map(([member, host]) =>
+    [`${member} of ${cluster.name}`, ...membersSharing(inventory, cluster, host)].toSorted(),
+  )
+  const texts = groups
+    .filter((group) => group.length > 1)
+    .map(
+      (group) =>
+        `${group.join(', ')} start from the same programs. Once the first is changed, each of them runs ${version} from its next start on, also after a crash or a reboot.`,
+    )
+  return [...new Set(texts)]
+}

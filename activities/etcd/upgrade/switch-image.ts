@@ -1,0 +1,49 @@
+import { dirname } from 'node:path/posix'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { type Answer, no } from '../../common/answer.ts'
+import { ActionError } from '../../common/failure.ts'
+import { compareVersions } from '../client/versions.ts'
+import { readConfig } from '../config/config-file.ts'
+import { keptManifest } from '../config/manifest-place.ts'
+import { type Place, restoreManifest, writeManifest } from '../config/manifest-write.ts'
+import { imageIn, withImage } from '../config/pod-edit.ts'
+import { hasRoom } from '../../host/inspect/room.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { versionOfImage, whyNoVersion } from './image-name.ts'
+import { imageOn } from './pod-image.ts'
+
+/** Answers whether the manifest on a host can get the image of another version. */
+export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, version: string): Promise<Answer> {
+  const { path } = layout.config
+  const text = await readConfig(host, layout)
+  if (text === undefined) return no(`There is no manifest ${path} on ${host.name}.`)
+  const image = imageIn(text)
+  if (versionOfImage(image) === undefined) return no(whyNoVersion(image))
+  // Source: etcd, CHANGELOG-3.5.md, v3.5.11.
+  if (compareVersions(version, '3.5.11') < 0 && /^\s*path: *["']?\/(livez|readyz)/m.test(text))
+    return no(
+      `The probes in ${path} on ${host.name} ask /livez or /readyz, which etcd has only since 3.5.11, so the kubelet would kill etcd ${version} again and again. Choose a later patch.`,
+    )
+  return hasRoom(host, [
+    { directory: dirname(keptManifest(path)), what: 'the new manifest', bytes: 3 * text.length },
+  ])
+}
+
+/** Writes the image of a version into the manifest from which etcd starts next. Returns the version before. */
+export async function switchImage(context: ActionContext, place: Place, version: string): Promise<string> {
+  const { host, layout } = place
+  const text = await readConfig(context.host(host), layout)
+  if (text === undefined) throw new ActionError(`The manifest ${layout.config.path} on ${host} is gone.`)
+  const present = imageIn(text)
+  const changed = withImage(text, await imageOn(context, { host, present, version }))
+  await writeManifest(context, place, { text: changed, before: text, of: 'image' })
+  return versionOfImage(present) ?? ''
+}
+
+/** Restores the manifest as it was before `switchImage`. Returns its version, or "" if it names none. */
+export async function restoreImage(context: ActionContext, place: Place): Promise<string> {
+  await restoreManifest(context, place, 'image')
+  const text = await readConfig(context.host(place.host), place.layout)
+  return text === undefined ? '' : (versionOfImage(imageIn(text)) ?? '')
+}

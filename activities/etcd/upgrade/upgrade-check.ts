@@ -1,0 +1,146 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { inspectCluster } from '../inspect/inspect.ts'
+import type { Inspection, MemberView } from '../inspect/inspection.ts'
+import { minorOf } from '../client/versions.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { settingsCheck } from './check.ts'
+import { judgeUpgrade, type UpgradeMember } from './judge-upgrade.ts'
+import { hasOldLog } from './old-log.ts'
+import { sharingWarnings } from './shared-programs.ts'
+import { v2Content } from './v2-content.ts'
+
+/** A member in the order of a rolling change. */
+export const ordered = z.strictObject({
+  name: z.string().describe('The member'),
+  host: z.string().describe('Its host'),
+  id: z.string().describe('Its member ID, lower-case hex'),
+  version: z.string().describe('Its version of etcd'),
+})
+
+export const staged = z
+  .boolean()
+  .describe('The version is on every host, and the settings were checked with it')
+export const order = z
+  .array(ordered)
+  .describe('The members that run another version, in the order to change them: the leader last')
+
+export const upgradeCheck = defineAction({
+  name: 'etcd.upgrade.check',
+  title: 'check that the cluster can be put on another version',
+  doc: 'Checks whether a cluster can be upgraded to a version: only one minor version at a time, only from new enough patches, and not to a release that loses data. Also checks for keys in the v2 store before 3.6, and for authentication before 3.5. On hosts where the version is staged, also checks that it accepts the present settings. Reports each obstacle, and the order for the members: followers by name, the leader last. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster', 'version'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    version: z.string().describe('The version to reach, such as 3.6.16'),
+    again: z
+      .boolean()
+      .default(false)
+      .describe(
+        'This run has checked the same before. Then keys in the v2 store are only looked for where clients can write them',
+      ),
+  }),
+  output: z.strictObject({
+    kind: z
+      .enum(['minor', 'patch', 'none'])
+      .describe('Another minor version, another patch, or "none" if all members already run this version'),
+    problems: z.array(z.string()).describe('The obstacles, one sentence each'),
+    warnings: z.array(z.string()).describe('Facts to know before approving, one sentence each'),
+    clusterVersion: z.string().describe('The cluster version after the upgrade, such as 3.6.0'),
+    storageVersion: z.string().describe('The storage version after the upgrade; "" before 3.6'),
+    staged,
+    oldLogs: z
+      .array(z.string())
+      .describe(
+        'Members whose log begins with entries that the new version cannot read: run etcd.log.renew first',
+      ),
+    order,
+  }),
+  example: { cluster: 'demo', version: '3.6.16' },
+  timeoutMs: 180_000,
+  run: async ({ cluster: name, version, again }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
+    const checked = await Promise.all(
+      seen.members
+        .filter(({ host }) => host !== '')
+        .map((view) => memberFacts(context, cluster, view, { version, again })),
+    )
+    const verdict = judgeUpgrade({
+      cluster: name,
+      to: version,
+      clusterVersion: seen.clusterVersion,
+      downgradeTo: seen.downgradeTo,
+      auth: minorOf(version) === 5 && (await usesAuth(context, name, seen)),
+      members: checked,
+    })
+    return {
+      kind: verdict.kind,
+      problems: [...verdict.problems],
+      warnings: [
+        ...verdict.warnings,
+        ...checked.flatMap(({ ignored }) => ignored),
+        ...sharingWarnings(context.inventory, cluster, version),
+      ],
+      clusterVersion: `3.${minorOf(version)}.0`,
+      storageVersion: minorOf(version) < 6 ? '' : `3.${minorOf(version)}.0`,
+      staged: checked.every(({ staged }) => staged),
+      oldLogs: checked.filter(({ oldLog }) => oldLog).map(({ name: member }) => member),
+      order: leaderLast(seen, ({ version: runs }) => runs !== version),
+    }
+  },
+})
+
+/** Returns whether the cluster uses authentication. Asks its leader, because the inventory can have a user without that. */
+async function usesAuth(
+  context: ActionContext,
+  cluster: string,
+  seen: Inspection,
+): Promise<boolean | 'unknown'> {
+  const host = seen.byName[seen.leader]?.host
+  if (host === undefined || host === '') return 'unknown'
+  return context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
+}
+
+/** Returns the members in the order of a rolling change: followers by name, the leader last. */
+export function leaderLast({ members }: Inspection, filter: (view: MemberView) => boolean = () => true) {
+  return members
+    .filter(filter)
+    .toSorted(byTurn)
+    .map(({ name, host, id, version }) => ({ name, host, id, version }))
+}
+
+/** Sorts members in the order of a rolling change. */
+export function byTurn(a: MemberView, b: MemberView): number {
+  return Number(a.isLeader) - Number(b.isLeader) || (a.name < b.name ? -1 : 1)
+}
+
+interface Checked extends UpgradeMember {
+  readonly staged: boolean
+  readonly oldLog: boolean
+  /** Settings that the new version ignores, one sentence each. */
+  readonly ignored: readonly string[]
+}
+
+async function memberFacts(
+  context: ActionContext,
+  cluster: Cluster,
+  { name, host, version: runs }: MemberView,
+  { version, again }: { readonly version: string; readonly again: boolean },
+): Promise<Checked> {
+  const settings = await settingsCheck(context, cluster, host, version)
+  const setting = (name: string) => settings.settings.find(({ flag }) => flag === name)?.value
+  const skipsCheck = setting('v2-deprecation') === 'write-only-skip-check'
+  const asked = { name, host, skipsCheck, walDir: setting('wal-dir') }
+  const hop = runs === '' ? '' : `${minorOf(runs)} to ${minorOf(version)}`
+  // Without `enable-v2`, etcd 3.5 serves no v2 API (`serveClients` in server/embed/etcd.go).
+  const v2IsOff =
+    settings.settings.length > 0 &&
+    settings.settings.every(({ flag, value }) => flag !== 'enable-v2' || value === 'false')
+  const v2 = hop === '5 to 6' && !(again && v2IsOff) ? await v2Content(context, cluster, asked) : ''
+  const oldLog = hop === '6 to 7' && (await hasOldLog(context, cluster, asked))
+  const { problems: refused, warnings: ignored, staged } = settings
+  return { name, host, version: runs, refused, v2, oldLog, staged, ignored }
+}

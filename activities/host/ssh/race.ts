@@ -1,0 +1,74 @@
+import type { Duplex } from 'node:stream'
+import { messageOf } from '../../../dsl/util/text.ts'
+
+/** How a member is reached: from the worker, by SSH's TCP forwarding, or through a relay command on its host. */
+export type Route = 'direct' | 'forwarding' | 'relay'
+
+/** An open connection. Its owner destroys it. */
+export interface Reached {
+  readonly route: Route
+  readonly stream: Duplex
+}
+
+export interface Unreached {
+  /** `refused` only if the member's own host says that nothing listens. */
+  readonly silence: 'refused' | 'unknown'
+  readonly why: string
+}
+
+/** One attempt to connect. The signal aborts when the race is over. */
+export type Contender = (signal: AbortSignal) => Promise<Reached | Unreached>
+
+interface Rules {
+  /** The time after which the next contender starts, unless the one before fails sooner. */
+  readonly leadMs: number
+  readonly timeoutMs: number
+  /** Called once when the time is over. If it returns true, the time begins again. */
+  readonly extend?: () => Promise<boolean>
+}
+
+/**
+ * Races attempts to connect, as RFC 8305 does. Returns the first connection or the first `refused`, or else the failure
+ * of the first contender. Only connections race, never calls, so nothing is sent twice.
+ */
+export function firstReached(
+  contenders: readonly Contender[],
+  { leadMs, timeoutMs, extend }: Rules,
+): Promise<Reached | Unreached> {
+  return new Promise((resolve) => {
+    const over = new AbortController()
+    const failures: Unreached[] = []
+    let [started, failed] = [0, 0]
+    let lead: NodeJS.Timeout | undefined
+    const end = (result: Reached | Unreached): void => {
+      if (over.signal.aborted) return void ('stream' in result && result.stream.destroy())
+      clearTimeout(lead)
+      clearTimeout(limit)
+      resolve(result)
+      over.abort()
+    }
+    const giveUp = () => end(failures[0] ?? { silence: 'unknown', why: 'no answer in time' })
+    const startNext = (): void => {
+      clearTimeout(lead)
+      const index = started
+      const contender = contenders[index]
+      if (contender === undefined || over.signal.aborted) return
+      started++
+      lead = setTimeout(startNext, leadMs)
+      void contender(over.signal)
+        .catch((error: unknown): Unreached => ({ silence: 'unknown', why: messageOf(error) }))
+        .then((result) => {
+          if ('stream' in result || result.silence === 'refused') return end(result)
+          failures[index] = result
+          return ++failed === contenders.length ? giveUp() : startNext()
+        })
+    }
+    const expire = async (): Promise<void> => {
+      const extended = await extend?.().catch(() => false)
+      if (extended === true && !over.signal.aborted) limit = setTimeout(giveUp, timeoutMs)
+      else giveUp()
+    }
+    let limit = setTimeout(() => void expire(), timeoutMs)
+    startNext()
+  })
+}

@@ -1,0 +1,176 @@
+import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
+import { suggest } from '../../dsl/util/near.ts'
+import type { Json, Program } from '../../dsl/program/program.ts'
+import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
+import type { Draft, RunRequest } from './collections.ts'
+import type { Gateway } from './gateway-parts.ts'
+import type { Command } from '../message/grammar.ts'
+import { fieldsOf, inputMessage, missingInputs } from './inputs.ts'
+import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
+import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
+
+/**
+ * Runs or plans a runbook. Missing inputs are asked for. A runbook that changes something is planned first, and the
+ * caller confirms the plan.
+ */
+export async function requestRun(
+  gateway: Gateway,
+  caller: Caller,
+  command: Extract<Command, { readonly runbook: string }>,
+): Promise<void> {
+  const { heard, operator, account } = caller
+  const { kind, runbook, inputs, reason } = command
+  if (!(await checkAllowed(gateway, caller, kind, []))) return
+  await proceed(gateway, caller, {
+    kind,
+    runbook,
+    inputs,
+    by: operator,
+    account,
+    place: heard.place,
+    ...(reason !== undefined && { reason }),
+  })
+}
+
+/**
+ * Takes a request as far as its inputs allow. Answers with what is wrong, and returns the names of the inputs that are
+ * invalid.
+ */
+async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): Promise<readonly string[]> {
+  const { files } = gateway
+  const programs = await files.programs()
+  const program = programs.get(request.runbook)
+  if (program === undefined) {
+    const hint = suggest(request.runbook, programs.keys()) ?? ''
+    await reply(
+      gateway,
+      caller.heard,
+      `There is no runbook "${request.runbook}". ${hint} Nothing was started.`,
+    )
+    return []
+  }
+  const checked = checkInputs(program.inputs, request.inputs, await files.inventory())
+  const missing = missingInputs(program, request.inputs)
+  const problems = checked.ok ? [] : checked.problems.filter(({ input }) => !missing.includes(input))
+  if (problems.length > 0) {
+    await reply(gateway, caller.heard, `${inputProblemsText(problems)}\nNothing was started.`)
+    return problems.map(({ input }) => input)
+  }
+  if (missing.length > 0) await askForInputs(gateway, caller, request, program, missing)
+  else if (checked.ok) await planOrStart(gateway, caller, request, program, checked.value)
+  return []
+}
+
+/** Shows a form on platforms that have them. On others asks for one input after another. */
+async function askForInputs(
+  gateway: Gateway,
+  { heard }: Caller,
+  request: RunRequest,
+  program: Program,
+  missing: readonly string[],
+): Promise<void> {
+  const { platform, drafts, files, messenger, answerWithinMs } = gateway
+  const untilMs = Date.now() + answerWithinMs
+  const inventory = await files.inventory()
+  if (platform.showForm !== undefined) {
+    drafts.put(heard.id, { ...request, asked: '' }, untilMs)
+    const fields = fieldsOf(program, request.inputs, inventory)
+    if (await platform.showForm(heard, { draft: heard.id, title: program.title, fields })) return
+  }
+  const [asked = ''] = missing
+  const message = inputMessage(program, asked, request.inputs, inventory)
+  const id = await messenger.post(`${heard.id}/ask`, request.place, message)
+  // The first question begins the thread, and the answers are expected there.
+  const place: ChatPlace = { room: request.place.room, thread: request.place.thread ?? id }
+  drafts.put(heard.id, { ...request, asked, place }, untilMs)
+}
+
+export type StoredDraft = { readonly key: string; readonly value: Draft }
+
+/** The last request for which the bot asked the caller for an input in this place. */
+export const findDraft = ({ drafts }: Gateway, { account, heard }: Caller): StoredDraft | undefined =>
+  drafts.all().findLast(
+    ({ key, value }) =>
+      // When this event is handled again after a crash, its own draft exists already.
+      key !== heard.id &&
+      value.account === account &&
+      value.asked !== '' &&
+      isSamePlace(value.place, heard.place),
+  )
+
+/** The last request of the caller in this room, in any thread, for which the bot has asked for an input. */
+export const findDraftInRoom = ({ drafts }: Gateway, { account, heard }: Caller): StoredDraft | undefined =>
+  drafts
+    .all()
+    .findLast(
+      ({ value }) => value.account === account && value.asked !== '' && value.place.room === heard.place.room,
+    )
+
+/** Tells whether an answer takes the request back. */
+export const givesUp = (text: string): boolean => /^(no|cancel|stop|never mind)$/i.test(text.trim())
+
+/** Takes a text as the value of the input that the bot asked for. */
+export async function answerDraft(
+  gateway: Gateway,
+  caller: Caller,
+  { key, value: { asked, ...request } }: StoredDraft,
+  text: string,
+): Promise<void> {
+  const given = text.trim()
+  if (givesUp(given)) {
+    gateway.drafts.drop(key)
+    await reply(gateway, caller.heard, 'Nothing was started.')
+    return
+  }
+  const value = given.startsWith(`${asked}=`) ? given.slice(asked.length + 1) : given
+  const invalid = await proceed(gateway, caller, {
+    ...request,
+    inputs: { ...request.inputs, [asked]: value },
+  })
+  // After an invalid answer the question stays open.
+  if (!invalid.includes(asked)) gateway.drafts.drop(key)
+}
+
+/** Checks the values of a form. Returns an error message for each invalid field. */
+export async function checkForm(
+  { drafts, files }: Gateway,
+  draft: string,
+  values: FormValues,
+): Promise<Readonly<Record<string, string>>> {
+  const request = drafts.get(draft)
+  const program = request && (await files.programs()).get(request.runbook)
+  if (program === undefined) return {}
+  const checked = checkInputs(program.inputs, values, await files.inventory())
+  return checked.ok ? {} : Object.fromEntries(checked.problems.map(({ input, message }) => [input, message]))
+}
+
+export async function submitForm(
+  gateway: Gateway,
+  caller: Caller,
+  draft: string,
+  values: FormValues,
+): Promise<void> {
+  const found = gateway.drafts.get(draft)
+  if (found === undefined)
+    return refuse(gateway, caller.heard, 'This form has expired: request it again. Nothing was started.')
+  if (found.by !== caller.operator)
+    return refuse(gateway, caller.heard, `Only ${found.by} can send this form. Nothing was started.`)
+  const { asked: _asked, ...request } = found
+  await proceed(gateway, caller, { ...request, inputs: values })
+}
+
+async function planOrStart(
+  gateway: Gateway,
+  caller: Caller,
+  request: RunRequest,
+  program: Program,
+  inputs: Readonly<Record<string, Json>>,
+): Promise<void> {
+  const { heard } = caller
+  const clusters = clustersOf(program, inputs)
+  if (!(await checkAllowed(gateway, caller, request.kind, clusters))) return
+  if (request.kind === 'plan' || program.effect !== 'read')
+    return offerPlan(gateway, caller, request, clusters[0])
+  const status = await reply(gateway, heard, `⏳ ${program.title} …`, 'status')
+  await startAndFollow(gateway, { request, key: heard.id, status, inputs: request.inputs, looks: true })
+}

@@ -1,0 +1,106 @@
+// A field that a test leaves out is missing. Default values would contradict each other (`problems: []` beside
+// `healthy: false`), and a check could pass because of a value that nobody chose.
+import { asText } from '../dsl/expression/expression.ts'
+import { isRecord, type Values } from '../dsl/util/json.ts'
+import type { FailureKind } from '../workflows/contract/ports.ts'
+import { matchesStep, precision } from './step-names.ts'
+import { failureWords } from './test-schema.ts'
+
+export type Answer =
+  | { readonly kind: 'output'; readonly fields: Values }
+  | { readonly kind: FailureKind; readonly message: string }
+
+/** The answers under one name of `given`. */
+interface Given {
+  readonly answers: readonly Answer[]
+  /** The single answer applies to every call, and supplies the fields that more specific answers leave out. */
+  readonly always: boolean
+}
+
+/** The `given` of a test file or a test: answers by the name of an action or a step. */
+export type GivenSource = Readonly<Record<string, unknown>>
+
+/** The answers for the calls of one test. Each call takes the next answer that is given for it. */
+export class Answers {
+  readonly #given: ReadonlyMap<string, Given>
+  /** The merged answers by the names that match a call. A cache, because a gate repeats its call hundreds of times. */
+  readonly #merged = new Map<string, Given | undefined>()
+  readonly #used = new Map<string, number>()
+
+  constructor(file: GivenSource, test: GivenSource) {
+    const names = [...new Set([...Object.keys(file), ...Object.keys(test)])]
+    this.#given = new Map(
+      names.flatMap((name) => {
+        const given = merged(givenOf(test[name]), givenOf(file[name]))
+        return given === undefined ? [] : [[name, given] as const]
+      }),
+    )
+  }
+
+  /** The next answer for a call. Without a given answer, the call succeeds with an empty output. */
+  next(action: string, path: string): Answer {
+    const names = this.#namesFor(action, path)
+    const given = this.#mergedFor(names)
+    const last = names.at(-1)
+    if (given === undefined || last === undefined) return emptyOutput
+    const used = this.#used.get(last) ?? 0
+    this.#used.set(last, used + 1)
+    return given.answers[Math.min(used, given.answers.length - 1)] ?? emptyOutput
+  }
+
+  #mergedFor(names: readonly string[]): Given | undefined {
+    const key = names.join(' ')
+    if (!this.#merged.has(key)) {
+      const given = names.reduce<Given | undefined>(
+        (general, name) => merged(this.#given.get(name), general),
+        undefined,
+      )
+      this.#merged.set(key, given)
+    }
+    return this.#merged.get(key)
+  }
+
+  /** The names that match a call, from the most general to the most specific: the action, then its steps. */
+  #namesFor(action: string, path: string): readonly string[] {
+    const steps = [...this.#given.keys()]
+      .filter((name) => name !== action && matchesStep(name, path))
+      .toSorted((one, other) => precision(one) - precision(other))
+    return this.#given.has(action) ? [action, ...steps] : steps
+  }
+}
+
+const emptyOutput: Answer = { kind: 'output', fields: {} }
+
+/** The specific answers, completed with the fields of a general answer that applies always. */
+function merged(specific: Given | undefined, general: Given | undefined): Given | undefined {
+  if (specific === undefined) return general
+  const [base] = general?.always === true ? general.answers : []
+  if (base?.kind !== 'output') return specific
+  const answers = specific.answers.map((answer) =>
+    answer.kind === 'output' ? { ...answer, fields: { ...base.fields, ...answer.fields } } : answer,
+  )
+  return { ...specific, answers }
+}
+
+function givenOf(source: unknown): Given | undefined {
+  if (source === undefined) return undefined
+  return Array.isArray(source)
+    ? { answers: source.map(answerOf), always: false }
+    : { answers: [answerOf(source)], always: true }
+}
+
+function answerOf(source: unknown): Answer {
+  const word = failureWord(source)
+  const fields = isFields(source) ? source : {}
+  if (word === undefined) return { kind: 'output', fields }
+  return { kind: word === 'fails' ? 'failed' : word, message: asText(fields[word] ?? '') }
+}
+
+/** Returns `fails`, `refused` or `unknown` if the source is a map with only this key and a message. */
+export function failureWord(source: unknown): (typeof failureWords)[number] | undefined {
+  const [[key, message] = ['', undefined], ...others] = isFields(source) ? Object.entries(source) : []
+  if (others.length > 0 || typeof message !== 'string') return undefined
+  return failureWords.find((word) => word === key)
+}
+
+const isFields = (source: unknown): source is Values => isRecord(source)

@@ -1,0 +1,63 @@
+import { isRecord } from '../dsl/util/json.ts'
+import type { ActionCall } from '../workflows/contract/ports.ts'
+import { matchesStep } from './step-names.ts'
+
+/** A call that a test expects: the name of an action or a step, with some of the arguments. */
+export interface ExpectedCall {
+  readonly name: string
+  readonly with: Readonly<Record<string, unknown>>
+}
+
+export function expectedCall(item: unknown): ExpectedCall {
+  if (typeof item === 'string') return { name: item, with: {} }
+  const [[name, args] = ['', {}]] = Object.entries(isRecord(item) ? item : {})
+  return { name, with: isRecord(args) ? args : {} }
+}
+
+/** True if a call is the expected one. */
+export function isCall({ name, with: args }: ExpectedCall, call: ActionCall): boolean {
+  return (name === call.action || matchesStep(name, call.step)) && contains(call.with, args)
+}
+
+/** True if a value contains the expected one. A map may have more keys; lists and other values must be equal. */
+export function contains(actual: unknown, expected: unknown): boolean {
+  if (isRecord(expected)) {
+    return (
+      isRecord(actual) &&
+      Object.entries(expected).every(
+        ([key, value]) => Object.hasOwn(actual, key) && contains(actual[key], value),
+      )
+    )
+  }
+  if (Array.isArray(expected)) {
+    return (
+      Array.isArray(actual) &&
+      actual.length === expected.length &&
+      expected.every((item, index) => contains(actual[index], item))
+    )
+  }
+  return actual === expected
+}
+
+export const expectedText = ({ name, with: args }: ExpectedCall): string =>
+  Object.keys(args).length === 0 ? name : `${name} ${flow(args)}`
+
+/** `service.stop { cluster: demo, host: host-1 }   at members[etcd-1]/stop` */
+export const callText = ({ action, with: args, step, gate }: ActionCall): string =>
+  `${gate ? 'gate ' : ''}${action} ${flow(args)}   at ${step}`
+
+const LONGEST = 160
+
+/** A value as YAML on one line. */
+export function flow(value: unknown): string {
+  const text = written(value)
+  return text.length > LONGEST ? `${text.slice(0, LONGEST - 1)}…` : text
+}
+
+function written(value: unknown): string {
+  if (typeof value === 'string') return /^[\w./:-]+( [\w./:-]+)*$/.test(value) ? value : JSON.stringify(value)
+  if (Array.isArray(value)) return `[${value.map(written).join(', ')}]`
+  if (!isRecord(value)) return JSON.stringify(value) ?? 'nothing'
+  const entries = Object.entries(value).map(([key, item]) => `${key}: ${written(item)}`)
+  return entries.length === 0 ? '{}' : `{ ${entries.join(', ')} }`
+}

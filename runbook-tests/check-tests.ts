@@ -1,0 +1,205 @@
+import type { ActionSpec, Catalogue, JsonSchema } from '../dsl/program/action-spec.ts'
+import { checkShape, recordOf } from '../dsl/yaml/check-shape.ts'
+import { findingsIn } from '../dsl/compile/check-with.ts'
+import { literalTemplate } from '../dsl/compile/compile-template.ts'
+import type { Code } from '../dsl/yaml/codes.ts'
+import { listed, suggest } from '../dsl/util/near.ts'
+import type { Problem } from '../dsl/yaml/problem.ts'
+import { everyStep } from '../dsl/program/every-step.ts'
+import type { Program, Step } from '../dsl/program/program.ts'
+import { problemAt, type Range, sortProblems } from '../dsl/yaml/source.ts'
+import { childOf, entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../dsl/yaml/yaml-node.ts'
+import { failureWord } from './answers.ts'
+import { partial } from './partial-schema.ts'
+import { patternProblem } from './text-pattern.ts'
+import type { TestFile } from './read-tests.ts'
+import { matchesStep, withoutIterations } from './step-names.ts'
+import { decisionKinds, failureWords, waitSchema } from './test-schema.ts'
+
+interface Check {
+  readonly file: TestFile
+  readonly program: Program
+  readonly catalogue: Catalogue
+  readonly steps: readonly Step[]
+  readonly problems: Problem[]
+}
+
+/** Checks a test file against its runbook and the actions. Returns the problems in the order of the file. */
+export function checkTests(file: TestFile, program: Program, catalogue: Catalogue): readonly Problem[] {
+  const check: Check = { file, program, catalogue, steps: everyStep(program.steps), problems: [] }
+  for (const node of [file.root, ...file.tests.map((test) => test.node)]) {
+    for (const entry of entriesOf(childOf(node, 'inputs'))) checkInput(check, entry)
+    for (const entry of entriesOf(childOf(node, 'given'))) checkGiven(check, entry)
+  }
+  for (const { node } of file.tests) {
+    for (const item of itemsOf(childOf(node, 'decide'))) checkDecision(check, item)
+    const expected = childOf(node, 'expect')
+    if (expected !== undefined) checkExpected(check, expected)
+  }
+  return sortProblems(check.problems)
+}
+
+const textOf = (node: YamlNode | undefined): string | undefined =>
+  node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined
+
+function report(check: Check, range: Range, code: Code, message: string, hint?: string): void {
+  check.problems.push(problemAt(check.file.source, range, { code, message, hint }))
+}
+
+/** Reports a name that is not among the known ones. */
+function checkName(
+  check: Check,
+  name: string,
+  range: Range,
+  known: readonly string[],
+  code: Code,
+  message: string,
+): void {
+  if (!known.includes(name)) report(check, range, code, `${message} "${name}".`, suggest(name, known))
+}
+
+function checkInput(check: Check, { key, keyRange }: YamlEntry): void {
+  const known = Object.keys(check.program.inputs)
+  checkName(check, key, keyRange, known, 'UNKNOWN_INPUT', 'The runbook has no input')
+}
+
+function checkGiven(check: Check, { key, keyRange, value }: YamlEntry): void {
+  const action = actionNamed(check, key, keyRange)
+  if (action === undefined) return
+  const answers = value.kind === 'list' ? value.items : [value]
+  if (answers.length === 0) report(check, value.range, 'WRONG_VALUE', 'The list of answers is empty.')
+  for (const answer of answers) checkAnswer(check, action, answer)
+}
+
+function checkAnswer(check: Check, action: ActionSpec, answer: YamlNode): void {
+  if (answer.kind !== 'map') {
+    const message = `An answer is a map with the output of ${action.name}, or "fails", "refused" or "unknown" with a message.`
+    return report(check, answer.range, 'WRONG_TYPE', message)
+  }
+  if (failureWord(toJson(answer)) !== undefined) return
+  const fields = recordOf(action.output['properties'])
+  const failure = answer.entries.find(
+    ({ key }) => failureWords.some((word) => word === key) && !Object.hasOwn(fields, key),
+  )
+  if (failure === undefined) return checkFields(check, answer, action.output)
+  const message = `"${failure.key}" must be the only key, and its value is the message.`
+  report(check, failure.keyRange, 'WRONG_VALUE', message)
+}
+
+/** Checks the fields of a map against the schema of an action. Fields may be missing. */
+function checkFields(check: Check, node: YamlNode, schema: JsonSchema): void {
+  for (const { range, complaint } of findingsIn(literalTemplate(node), partial(schema))) {
+    const { code, message, hint } = complaint
+    // The hint for a wrong type is about expressions, which a test does not have.
+    report(check, range, code, message, code === 'WRONG_TYPE' ? undefined : hint)
+  }
+}
+
+/** The action with this name, or that of the steps with this name. Reports a problem unless there is exactly one. */
+function actionNamed(check: Check, name: string, range: Range): ActionSpec | undefined {
+  const { program, catalogue } = check
+  const used = Object.keys(program.actions)
+  if (used.includes(name)) return catalogue.get(name)
+  if (catalogue.has(name)) {
+    const message = `The runbook does not use ${name}, so this answer would never be used.`
+    report(check, range, 'UNKNOWN_ACTION', message, `It uses ${listed(used, 12)}.`)
+    return undefined
+  }
+  const steps = stepsNamed(check, name, range)
+  const [action, ...others] = new Set(steps.map(actionOf))
+  if (others.length > 0) {
+    const keys = steps.map(({ key }) => key)
+    const message = `"${name}" matches several steps with different actions.`
+    report(check, range, 'UNKNOWN_NAME', message, `Write one of ${listed(keys, 6)}.`)
+  } else if (action !== undefined) return catalogue.get(action)
+  else if (steps.length > 0) {
+    const message = `The step "${name}" uses no action, so it needs no answer.`
+    report(check, range, 'UNKNOWN_NAME', message, 'Decisions of people belong under "decide".')
+  }
+  return undefined
+}
+
+const actionOf = (step: Step): string | undefined =>
+  step.kind === 'uses' ? step.uses : step.kind === 'gate' ? step.gate : undefined
+
+/** The steps with this name. Reports a problem if there are none. */
+function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
+  const wanted = withoutIterations(name)
+  const steps = check.steps.filter(({ key }) => key.endsWith(wanted) && matchesStep(wanted, key))
+  if (steps.length > 0) return steps
+  // A step without an id has a generated one.
+  const ids = [...new Set(check.steps.map(({ key }) => key.slice(key.lastIndexOf('/') + 1)))]
+  if (/^[a-z]+(\.[a-zA-Z]+)+$/.test(name))
+    checkName(check, name, range, Object.keys(check.program.actions), 'UNKNOWN_ACTION', 'There is no action')
+  else checkName(check, name, range, ids, 'UNKNOWN_NAME', 'The runbook has no step')
+  return []
+}
+
+function checkDecision(check: Check, node: YamlNode): void {
+  const alone = textOf(node)
+  if (alone !== undefined) return checkDecisionKind(check, alone, node.range)
+  const [kind, ...others] = entriesOf(node).filter(({ key }) => key !== 'by' && key !== 'comment')
+  if (kind === undefined || others.length > 0) {
+    const message = `A decision is one of ${listed(decisionKinds)}, alone or with its step.`
+    const hint = 'Write "retry: STEP", and "by" and "comment" beside it if needed.'
+    return report(check, node.range, 'WRONG_VALUE', message, hint)
+  }
+  checkDecisionKind(check, kind.key, kind.keyRange)
+  const step = textOf(kind.value)
+  if (step === undefined)
+    report(check, kind.value.range, 'WRONG_TYPE', `"${kind.key}" needs the name of a step.`)
+  else stepsNamed(check, step, kind.value.range)
+}
+
+const checkDecisionKind = (check: Check, kind: string, range: Range): void =>
+  checkName(check, kind, range, decisionKinds, 'WRONG_VALUE', 'There is no decision')
+
+function checkExpected(check: Check, node: YamlNode): void {
+  for (const key of ['calls', 'changes', 'includes', 'never'])
+    for (const item of itemsOf(childOf(node, key))) checkCall(check, item)
+  for (const item of itemsOf(childOf(node, 'waits'))) checkWait(check, item)
+  for (const { key, keyRange } of entriesOf(childOf(node, 'steps'))) stepsNamed(check, key, keyRange)
+  const outputs = Object.keys(check.program.outputs)
+  for (const { key, keyRange } of entriesOf(childOf(node, 'outputs')))
+    checkName(check, key, keyRange, outputs, 'UNKNOWN_NAME', 'The runbook has no output')
+  checkPattern(check, childOf(node, 'message'))
+  for (const item of itemsOf(childOf(node, 'notices'))) checkPattern(check, item)
+}
+
+/** Checks an expected call: an action or a step, alone or with some of the arguments. */
+function checkCall(check: Check, node: YamlNode): void {
+  const alone = textOf(node)
+  if (alone !== undefined) return void calledAction(check, alone, node.range)
+  const [only, ...others] = entriesOf(node)
+  if (only === undefined || others.length > 0 || only.value.kind !== 'map') {
+    const message = 'A call is an action or a step, alone or with a map of some of its arguments.'
+    return report(check, node.range, 'WRONG_VALUE', message, 'Write "service.stop: { host: h2 }".')
+  }
+  const action = calledAction(check, only.key, only.keyRange)
+  if (action !== undefined) checkFields(check, only.value, action.input)
+}
+
+/** An expected call may also name an action that the runbook does not use, because `never` may forbid it. */
+const calledAction = (check: Check, name: string, range: Range): ActionSpec | undefined =>
+  check.catalogue.get(name) ?? actionNamed(check, name, range)
+
+function checkWait(check: Check, node: YamlNode): void {
+  const alone = textOf(node)
+  if (alone !== undefined) return void stepsNamed(check, alone, node.range)
+  const shaped = checkShape(check.file.source, node, waitSchema, 'a wait')
+  if (!shaped.ok) return void check.problems.push(...shaped.problems)
+  const at = childOf(node, 'at')
+  if (at !== undefined) stepsNamed(check, shaped.value.at, at.range)
+  for (const item of itemsOf(childOf(node, 'offers')))
+    checkDecisionKind(check, textOf(item) ?? '', item.range)
+  for (const { key, keyRange, value } of entriesOf(childOf(node, 'withheld'))) {
+    checkDecisionKind(check, key, keyRange)
+    checkPattern(check, value)
+  }
+  for (const key of ['failure', 'message']) checkPattern(check, childOf(node, key))
+}
+
+function checkPattern(check: Check, node: YamlNode | undefined): void {
+  const problem = patternProblem(textOf(node) ?? '')
+  if (node !== undefined && problem !== undefined) report(check, node.range, 'WRONG_VALUE', problem)
+}

@@ -1,0 +1,183 @@
+import { listed } from '../dsl/util/near.ts'
+import type { Place, Program } from '../dsl/program/program.ts'
+import { placeAt } from '../dsl/yaml/source.ts'
+import { childOf } from '../dsl/yaml/yaml-node.ts'
+import type { Waiting } from '../workflows/contract/ports.ts'
+import { callText, contains, expectedCall, expectedText, flow, isCall } from './calls.ts'
+import { diff } from './diff.ts'
+import { messageOf, type PlayedRun } from './play.ts'
+import type { Test, TestFile } from './read-tests.ts'
+import { matchesText } from './text-pattern.ts'
+import { matchesStep } from './step-names.ts'
+import { type ExpectedWait, waitSchema } from './test-schema.ts'
+
+/** An expectation that the run did not meet. */
+export interface UnmetExpectation {
+  /** The position of the expectation in the test file. */
+  readonly at: Place
+  /** The key of the expectation, such as `calls` or `end`. */
+  readonly what: string
+  /** The difference, for people. */
+  readonly lines: readonly string[]
+}
+
+/** Compares a run with what a test expects. Returns the expectations that it did not meet. */
+export function judge(
+  file: TestFile,
+  test: Test,
+  program: Program,
+  run: PlayedRun,
+): readonly UnmetExpectation[] {
+  const { expect: expected } = test
+  const changes = run.calls.filter(({ action }) => program.actions[action]?.effect !== 'read')
+  const differences: Readonly<Record<string, readonly string[] | undefined>> = {
+    decide: run.decisionError === undefined ? [] : [run.decisionError],
+    end: endDiff(expected.end, run),
+    message: messageDiff(expected.message, run),
+    calls: expected.calls && callsDiff(expected.calls, run.calls),
+    changes: expected.changes && callsDiff(expected.changes, changes),
+    includes: includesDiff(expected.includes ?? [], run),
+    never: neverDiff(expected.never ?? [], run),
+    waits: expected.waits && waitsDiff(expected.waits, run.waits),
+    notices: expected.notices && noticesDiff(expected.notices, run.notices),
+    steps: stepsDiff(expected.steps ?? {}, run),
+    outputs: outputsDiff(expected.outputs ?? {}, run),
+  }
+  return Object.entries(differences).flatMap(([what, lines = []]) =>
+    lines.length === 0 ? [] : [{ at: placeOf(file, test, what), what, lines }],
+  )
+}
+
+/** The position of an expectation. An expectation that the test leaves out has the position of `expect`. */
+function placeOf({ source }: TestFile, { node }: Test, what: string): Place {
+  const expected = childOf(node, 'expect')
+  const found =
+    (what === 'decide' ? childOf(node, what) : expected && childOf(expected, what)) ?? expected ?? node
+  return placeAt(source, found.range.start)
+}
+
+function endDiff(expected: PlayedRun['end'], { end, message, waits }: PlayedRun): readonly string[] {
+  if (expected === end) return []
+  const waiting = end === 'waiting' ? waits.at(-1) : undefined
+  const lines = [`expected ${expected}, but it ${endTexts[end]}`, ...(message === '' ? [] : [message])]
+  return waiting === undefined ? lines : [...lines, ...offersOf(waiting)]
+}
+
+const endTexts: Readonly<Record<PlayedRun['end'], string>> = {
+  done: 'was done',
+  failed: 'failed',
+  rolledBack: 'was rolled back',
+  aborted: 'was aborted',
+  cancelled: 'was cancelled',
+  waiting: 'waits for a person',
+}
+
+const offersOf = ({ failure, offers, withheld }: Waiting): readonly string[] => [
+  `it waits at ${failure.step}, and offers ${listed(offers)}`,
+  ...Object.entries(withheld).map(([kind, why]) => `${kind} is withheld: ${why}`),
+]
+
+function messageDiff(expected: string | undefined, { message }: PlayedRun): readonly string[] {
+  if (expected === undefined || matchesText(expected, message)) return []
+  return [
+    `expected ${expected}`,
+    message === '' ? 'but there is no message' : `but the message is: ${message}`,
+  ]
+}
+
+const callsDiff = (items: readonly unknown[], calls: PlayedRun['calls']): readonly string[] =>
+  diff(items.map(expectedCall), calls, { matches: isCall, expectedText, actualText: callText })
+
+function includesDiff(items: readonly unknown[], { calls }: PlayedRun): readonly string[] {
+  let from = 0
+  for (const wanted of items.map(expectedCall)) {
+    const found = calls.findIndex((call, index) => index >= from && isCall(wanted, call))
+    if (found < 0) {
+      const before = calls[from - 1]
+      const after = before === undefined ? '' : ` after ${callText(before)}`
+      return [
+        `${expectedText(wanted)} was not called${after}`,
+        'all calls:',
+        ...calls.map((call) => `  ${callText(call)}`),
+      ]
+    }
+    from = found + 1
+  }
+  return []
+}
+
+function neverDiff(items: readonly unknown[], { calls }: PlayedRun): readonly string[] {
+  const found = items.map(expectedCall).flatMap((wanted) => calls.filter((call) => isCall(wanted, call)))
+  return found.map((call) => `${callText(call)} was called`)
+}
+
+function waitsDiff(items: readonly unknown[], waits: readonly Waiting[]): readonly string[] {
+  const longest = Math.max(items.length, waits.length)
+  return Array.from({ length: longest }).flatMap((_, index) => {
+    const [item, waiting] = [items[index], waits[index]]
+    if (waiting === undefined) return [`- ${waitOf(item).at}: it did not wait there`]
+    if (item === undefined) return [`+ ${waiting.failure.step}: ${messageOf(waiting)}`]
+    return waitDiff(waitOf(item), waiting)
+  })
+}
+
+const waitOf = (item: unknown): ExpectedWait =>
+  waitSchema.parse(typeof item === 'string' ? { at: item } : item)
+
+function waitDiff(expected: ExpectedWait, waiting: Waiting): readonly string[] {
+  const { at, failure, message, offers, withheld = {} } = expected
+  const asked = waiting.approval?.message ?? ''
+  if (!matchesStep(at, waiting.failure.step))
+    return [`- ${at}`, `+ ${waiting.failure.step}: ${messageOf(waiting)}`]
+  const wrongOffers = offers !== undefined && !sameWords(offers, waiting.offers)
+  return [
+    ...(failure === undefined || matchesText(failure, waiting.failure.message)
+      ? []
+      : [`${at}: expected ${failure}, but it failed with: ${waiting.failure.message}`]),
+    ...(message === undefined || matchesText(message, asked)
+      ? []
+      : [`${at}: expected ${message}, but ${asked === '' ? 'nothing is asked there' : `it asks: ${asked}`}`]),
+    ...(wrongOffers ? [`${at}: expected ${listed(offers)} to be offered`, ...offersOf(waiting)] : []),
+    ...Object.entries(withheld).flatMap(([kind, why]) => withheldDiff(at, kind, why, waiting)),
+  ]
+}
+
+function withheldDiff(at: string, kind: string, why: string, { withheld }: Waiting): readonly string[] {
+  const reason = Object.entries(withheld).find(([name]) => name === kind)?.[1]
+  if (reason !== undefined && matchesText(why, reason)) return []
+  return [
+    `${at}: expected ${kind} to be withheld: ${why}`,
+    `but ${reason === undefined ? 'it is not' : `the reason is: ${reason}`}`,
+  ]
+}
+
+const sameWords = (one: readonly string[], other: readonly string[]): boolean =>
+  one.toSorted().join() === other.toSorted().join()
+
+const noticesDiff = (expected: readonly string[], notices: PlayedRun['notices']): readonly string[] =>
+  diff(expected, notices, {
+    matches: (wanted, notice) => matchesText(wanted, notice.text),
+    expectedText: (wanted) => wanted,
+    actualText: ({ text, step }) => `${text}   at ${step}`,
+  })
+
+function stepsDiff(expected: Readonly<Record<string, string>>, { steps }: PlayedRun): readonly string[] {
+  return Object.entries(expected).flatMap(([name, status]) => {
+    const meant = steps.filter(({ step }) => matchesStep(name, step))
+    if (meant.length === 0) return [`${name}: the run did not reach it`]
+    return meant
+      .filter((view) => view.status !== status)
+      .map(({ step, status: actual }) => `${step}: expected ${status}, but it is ${actual}`)
+  })
+}
+
+function outputsDiff(
+  expected: Readonly<Record<string, unknown>>,
+  { end, outputs }: PlayedRun,
+): readonly string[] {
+  if (Object.keys(expected).length > 0 && end !== 'done')
+    return ['there are no outputs, because the run is not done']
+  return Object.entries(expected)
+    .filter(([name, value]) => !contains(outputs[name], value))
+    .map(([name, value]) => `${name}: expected ${flow(value)}, but it is ${flow(outputs[name])}`)
+}

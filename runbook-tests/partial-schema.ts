@@ -1,0 +1,23 @@
+import type { JsonSchema } from '../dsl/program/action-spec.ts'
+import { cached } from '../dsl/util/cached.ts'
+import { recordOf } from '../dsl/yaml/check-shape.ts'
+
+/** The schema without required properties at any depth, because a test gives only the fields that matter to it. */
+export const partial: (schema: JsonSchema) => JsonSchema = cached((schema) => {
+  const kept = Object.entries(schema).filter(([keyword]) => keyword !== 'required' && keyword !== '$schema')
+  return Object.fromEntries(kept.map(([keyword, value]) => [keyword, partOf(keyword, value)]))
+})
+
+function partOf(keyword: string, value: unknown): unknown {
+  if (keyword === 'properties' || keyword === '$defs') {
+    const parts = Object.entries(recordOf(value)).map(
+      ([name, part]) => [name, partial(recordOf(part))] as const,
+    )
+    return Object.fromEntries(parts)
+  }
+  if ((keyword === 'items' || keyword === 'additionalProperties') && typeof value === 'object')
+    return partial(recordOf(value))
+  if ((keyword === 'anyOf' || keyword === 'oneOf' || keyword === 'allOf') && Array.isArray(value))
+    return value.map((part) => partial(recordOf(part)))
+  return value
+}

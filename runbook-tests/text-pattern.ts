@@ -1,0 +1,22 @@
+import { messageOf } from '../dsl/util/text.ts'
+/** True if a text matches what a test expects: a part of the text, or a pattern between slashes. */
+export function matchesText(expected: string, text: string): boolean {
+  const pattern = patternOf(expected)
+  return pattern === undefined ? text.includes(expected) : compiled(pattern).test(text)
+}
+
+/** The error in a pattern; undefined if it is valid. */
+export function patternProblem(expected: string): string | undefined {
+  const pattern = patternOf(expected)
+  if (pattern === undefined) return undefined
+  try {
+    compiled(pattern)
+    return undefined
+  } catch (error) {
+    return `Invalid pattern: ${messageOf(error)}.`
+  }
+}
+
+const patternOf = (expected: string): string | undefined => /^\/(.+)\/$/s.exec(expected)?.[1]
+
+const compiled = (pattern: string): RegExp => new RegExp(pattern, 'su')
