@@ -15,6 +15,12 @@ test('no directory of a room imports from one above it', () => {
   expect(upwards(root)).toEqual([])
 })
 
+test('the engine, hosts and custom actions are below all that knows etcd or Kubernetes', () => {
+  const { activities = [] } = floors
+  const first = activities.findIndex((directory) => /^(etcd|kubernetes)/.test(directory))
+  expect(activities.slice(first).filter((directory) => !/^(etcd|kubernetes|\.$)/.test(directory))).toEqual([])
+})
+
 test('there are no import cycles', () => {
   expect(circles(root)).toEqual([])
 })

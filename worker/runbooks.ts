@@ -10,7 +10,7 @@ import { suggest } from '../dsl/util/near.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
 import type { Checked } from '../dsl/yaml/problem.ts'
 import type { Program } from '../dsl/program/program.ts'
-import { packageRoot } from './package-root.ts'
+import { packageRoot } from '../activities/common/package-root.ts'
 
 /** The file of a runbook. */
 export interface RunbookSource {

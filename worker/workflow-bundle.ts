@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
-import { packageRoot } from './package-root.ts'
+import { packageRoot } from '../activities/common/package-root.ts'
 
 /** The workflows, as Temporal loads them. The build writes this file, because bundling takes seconds. */
 export const bundleFile = (): string => join(packageRoot(), 'dist', 'workflow-bundle.js')

@@ -1,4 +1,4 @@
-import type { Cluster, EtcdLayout, Host, Inventory } from '../../dsl/inventory/inventory.ts'
+import type { Cluster, Host, Inventory } from '../../dsl/inventory/inventory.ts'
 import { InputError } from './failure.ts'
 
 // Each function returns an entry of the inventory by its name. For an unknown name it throws an `InputError` that lists
@@ -16,16 +16,6 @@ export function clusterNamed(inventory: Inventory, name: string): Cluster {
   )
 }
 
-/** Returns a cluster that runs etcd. */
-export function etcdClusterNamed(inventory: Inventory, name: string): Cluster {
-  const cluster = clusterNamed(inventory, name)
-  if (cluster.kind === undefined) return cluster
-  throw new InputError(`${name} runs ${cluster.kind}, and this action is for etcd.`)
-}
-
-/** Returns the settings of etcd on a host of the cluster, spares included. */
-export const layoutOn = (cluster: Cluster, host: string): EtcdLayout => onHost(cluster, cluster.etcd, host)
-
 /** Checks that a host belongs to the cluster, whatever the cluster runs. Spares and hosts under `leftOut` do. */
 export function checkHost(cluster: Cluster, host: string): void {
   const { members, spares, leftOut = [] } = cluster
@@ -33,7 +23,7 @@ export function checkHost(cluster: Cluster, host: string): void {
   onHost(cluster, Object.fromEntries(hosts.map((name) => [name, name])), host)
 }
 
-function onHost<Value>({ name }: Cluster, hosts: Readonly<Record<string, Value>>, host: string): Value {
+export function onHost<Value>({ name }: Cluster, hosts: Readonly<Record<string, Value>>, host: string): Value {
   return named(
     hosts,
     host,

@@ -18,7 +18,7 @@ something differs, 2 that the file is invalid.`,
     const { loadInventory } = await import('../../worker/inventory.ts')
     const inventory = await loadInventory(file)
     const clusters = chosen(inventory, positionals[0])
-    const { createEnvironment } = await import('../../activities/engine/action/environment.ts')
+    const { createEnvironment } = await import('../../activities/environment.ts')
     const { checkInventory } = await import('../../activities/etcd/check/check.ts')
     const { describeRoutes, routesOf } = await import('../../activities/etcd/check/routes.ts')
     const { unrecorded } = await import('../../activities/engine/action/record.ts')

@@ -79,7 +79,7 @@ function refuseName(what: string, name: string, schema: z.ZodType): void {
 
 /** Returns the directory of the JSON Schemas, relative to the new files. */
 async function schemasFrom(directory: string): Promise<string> {
-  const { packageRoot } = await import('../../worker/package-root.ts')
+  const { packageRoot } = await import('../../activities/common/package-root.ts')
   return relative(resolve(directory), join(packageRoot(), 'docs'))
 }
 

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { afterEach, expect, test } from '@jest/globals'
-import { createEnvironment } from '../../activities/engine/action/environment.ts'
+import { createEnvironment } from '../../activities/environment.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { actionRunner } from '../support/lab-actions.ts'

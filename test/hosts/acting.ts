@@ -1,4 +1,5 @@
-import { createEnvironment, type Environment } from '../../activities/engine/action/environment.ts'
+import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
+import { createEnvironment } from '../../activities/environment.ts'
 import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
@@ -8,7 +9,7 @@ import { actionRunner } from '../support/lab-actions.ts'
 
 /** Actions on the cluster `demo` of a lab, without Temporal. */
 export interface Acting {
-  readonly environment: Environment
+  readonly environment: EtcdEnvironment
   /** Runs an action as a new step of the run with the ID `run`. */
   act(action: string, input?: Readonly<Record<string, Json>>, run?: string): Promise<Json>
   /** Moves a member with the steps of etcd-migrate-node. */

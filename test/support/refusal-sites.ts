@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseSync } from '@swc/core'
+import { shellScript } from '../../activities/common/shell-script.ts'
 
 /** A place in the code that refuses: `new RefusedError`, `new InputError`, or `refuse NAME` in a script. */
 export interface RefusalSite {
@@ -73,11 +74,17 @@ export function refusalsReachedFrom(start: Binding): readonly RefusalSite[] {
   return sites
 }
 
+const refusalsInScript = (text: string) =>
+  [...text.matchAll(/(?:^|[\n;|&{()]|then|else)\s*refuse ([a-z][a-z0-9-]*) ["'$]/g)].map(([, precondition]) => ({
+    guard: false,
+    precondition,
+  }))
+
 function refusalsIn(node: Node): readonly Pick<RefusalSite, 'guard' | 'precondition'>[] {
   if (node['type'] === 'TemplateElement' || node['type'] === 'StringLiteral')
-    return [
-      ...String(node['raw']).matchAll(/(?:^|[\n;|&{(]|then|else)\s*refuse ([a-z][a-z0-9-]*) ["'$]/g),
-    ].map(([, precondition]) => ({ guard: false, precondition }))
+    return refusalsInScript(String(node['raw']))
+  if (node['type'] === 'CallExpression' && node['callee'].value === 'shellScript')
+    return refusalsInScript(shellScript(node['arguments'][0].expression.value))
   if (node['type'] !== 'NewExpression' || !['RefusedError', 'InputError'].includes(node['callee'].value))
     return []
   const options: readonly Node[] = node['arguments']?.[1]?.expression.properties ?? []

@@ -5,15 +5,18 @@ import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
-import type { EtcdCluster } from '../../etcd/client/cluster.ts'
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
 import type { Ended, Program } from '../../common/run-program.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
+/** The clients that the built-in system adds to every context. It declares them itself, by merging into this interface. */
+// oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
+export interface SystemClients {}
+
 /** The context that an action's code gets beside its input. */
-export interface ActionContext {
+export interface ActionContext extends SystemClients {
   readonly run: RunIdentity
   /** The path of the step in this run, with iterations: `move[etcd-1]/stop`. */
   readonly step: string
@@ -29,8 +32,6 @@ export interface ActionContext {
    * the same key. Throws `InputError` for an unknown name.
    */
   host(name: string, at?: string): RemoteHost
-  /** Returns a client for a cluster of the inventory, with one endpoint per member. */
-  cluster(name: string): EtcdCluster
   /** Returns the state of every member of a cluster, whatever it runs. */
   members(cluster: string): Promise<readonly MemberStatus[]>
   /** Sends an HTTP request from the worker. */

@@ -1,10 +1,10 @@
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
-import { createEtcdPool, type EtcdPool, type OwnHosts } from '../../etcd/client/pool.ts'
-import { type Allowed, allowedAddresses } from '../../common/http/allowed.ts'
-import { createHttp, type SendHttp } from '../../common/http/client.ts'
+import type { SendHttp } from '../../common/http/client.ts'
+import type { CommandObserver, Hosts } from '../../host/ssh/hosts.ts'
+import type { ActionContext, SystemClients } from './action.ts'
 import type { ClusterKind } from './kind.ts'
-import { type RecordPort, redactedRecord } from './record.ts'
-import { createHosts, type Hosts, type HostsOptions } from '../../host/ssh/hosts.ts'
+import type { ChangeRecord } from './preview-context.ts'
+import type { Recorder, RecordPort } from './record.ts'
 
 /** The connections, the inventory and the record that all actions of a worker share. */
 export interface Environment {
@@ -16,7 +16,7 @@ export interface Environment {
   readonly recordWaitMs?: number | undefined
   /** Returns the connections to the hosts of an inventory. They are reused until the hosts change. */
   hosts(inventory: Inventory): Hosts
-  readonly etcd: EtcdPool
+  readonly system: BuiltInSystem
   readonly http: SendHttp
   /** The kinds of clusters that users have described, by name. */
   readonly kinds: ReadonlyMap<string, ClusterKind>
@@ -24,48 +24,17 @@ export interface Environment {
   close(): Promise<void>
 }
 
-export interface EnvironmentOptions {
-  /** Reads the inventory. Throws `InputError` if it is invalid. */
-  readonly loadInventory: () => Promise<Inventory>
-  readonly record: RecordPort
-  readonly recordWaitMs?: number
-  readonly ssh?: HostsOptions
-  /** The addresses that HTTP requests may go to. */
-  readonly http?: Allowed
-  readonly kinds?: ReadonlyMap<string, ClusterKind>
-}
-
-/** Lets an etcd client ask members from their own hosts. While the inventory is invalid, the last valid one counts. */
-export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>): OwnHosts {
-  let last: Inventory | undefined
-  return async (name) => {
-    last = await environment.inventory().catch(() => last)
-    return last && Object.hasOwn(last.hosts, name) ? environment.hosts(last).ownHost(name, last) : undefined
-  }
-}
-
-export function createEnvironment(options: EnvironmentOptions): Environment {
-  const { loadInventory, record, recordWaitMs, ssh = {}, http = allowedAddresses(undefined) } = options
-  const pools = new Map<string, Hosts>()
-  const hosts = (inventory: Inventory): Hosts => {
-    const key = JSON.stringify(inventory.hosts)
-    const pool = pools.get(key) ?? createHosts(inventory, ssh)
-    pools.set(key, pool)
-    return pool
-  }
-  const etcd = createEtcdPool(ownHostsOf({ inventory: loadInventory, hosts }))
-  return {
-    inventory: loadInventory,
-    record: redactedRecord(record),
-    recordWaitMs,
-    hosts,
-    etcd,
-    http: createHttp(http),
-    kinds: options.kinds ?? new Map(),
-    async close() {
-      etcd.close()
-      await Promise.all([...pools.values()].map((pool) => pool.close()))
-      pools.clear()
-    },
-  }
+/** The system that a cluster runs if the inventory names no kind for it. The engine knows it only as this. */
+export interface BuiltInSystem {
+  readonly name: string
+  readonly kind: ClusterKind
+  /** Returns clients that record each change before they send it. */
+  clients(inventory: Inventory, recorder: Recorder): SystemClients
+  /** Returns clients that note changes instead of sending them. */
+  previewClients(inventory: Inventory, record: ChangeRecord): SystemClients
+  /**
+   * Returns the observer of a host's commands, which puts on the host what a command needs, then calls `observer`. The hosts
+   * of `bare` lack this observer. `at` is another address of the host.
+   */
+  prepareCommands(bare: ActionContext, observer?: CommandObserver): (at?: string) => CommandObserver
 }

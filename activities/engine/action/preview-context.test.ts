@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import type { EtcdCluster, EtcdEndpoint } from '../../etcd/client/cluster.ts'
-import { changeRecord, previewCluster, previewFiles, previewHost } from './preview-context.ts'
+import { changeRecord, previewFiles, previewHost } from './preview-context.ts'
+import { previewCluster } from '../../etcd/client/preview.ts'
 import type { Command, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Lists the calls that reach the host or the cluster. A change must never be among them. */

@@ -1,8 +1,6 @@
 import type { PlannedChange } from '../../../workflows/contract/plan.ts'
 import type { ElsewhereCall, WorkerFiles } from './action.ts'
-import type { EtcdCluster, EtcdEndpoint } from '../../etcd/client/cluster.ts'
 import type { Program } from '../../common/run-program.ts'
-import { asJson } from '../../common/as-json.ts'
 import { SshHost } from '../../host/ssh/hosts.ts'
 import type { HttpRequest } from '../../common/http/client.ts'
 import type { Command, Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -37,7 +35,8 @@ export function changeRecord(): ChangeRecord {
 /** Limits the list for an action that repeats changes without end. */
 const mostChanges = 60
 
-function stop(record: ChangeRecord, change: PlannedChange): never {
+/** Notes a change, and ends the preview there. */
+export function stopAt(record: ChangeRecord, change: PlannedChange): never {
   record.note(change)
   throw new Previewed('This would change something, and a plan changes nothing.')
 }
@@ -56,12 +55,12 @@ export function previewHost(host: RemoteHost, record: ChangeRecord): RemoteHost 
     address,
     workDir,
     readFrom: host,
-    exec: async (asked) => (asked.reads === true ? host.exec(asked) : stop(record, command(asked))),
+    exec: async (asked) => (asked.reads === true ? host.exec(asked) : stopAt(record, command(asked))),
     job: async (_key, asked) => {
       record.note(command({ ...asked, privileged: true }))
       return notDone
     },
-    refuseTransfer: (what) => stop(record, { kind: 'transfer', host: name, what }),
+    refuseTransfer: (what) => stopAt(record, { kind: 'transfer', host: name, what }),
   }
 }
 
@@ -87,11 +86,11 @@ export function previewFiles(record: ChangeRecord): WorkerFiles {
 
 export async function previewProgram({ argv, stdin = '' }: Program, record: ChangeRecord): Promise<never> {
   const stdinBytes = Buffer.byteLength(stdin)
-  return stop(record, { kind: 'command', host: 'the machine of the worker', argv, stdinBytes })
+  return stopAt(record, { kind: 'command', host: 'the machine of the worker', argv, stdinBytes })
 }
 
 export function previewElsewhere({ queue, activity, input }: ElsewhereCall, record: ChangeRecord): never {
-  return stop(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input })
+  return stopAt(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input })
 }
 
 /** Notes a request that would change something. Its headers can contain secrets. */
@@ -100,61 +99,6 @@ export async function previewHttp(
   record: ChangeRecord,
 ): Promise<never> {
   const { host, origin, pathname } = new URL(url)
-  return stop(record, { kind: 'call', host, call: `${method} ${origin}${pathname}`, request: body })
+  return stopAt(record, { kind: 'call', host, call: `${method} ${origin}${pathname}`, request: body })
 }
 
-/** Sends reads to the cluster, and notes changes instead of sending them. */
-export function previewCluster(cluster: EtcdCluster, record: ChangeRecord): EtcdCluster {
-  return {
-    name: cluster.name,
-    hosts: cluster.hosts,
-    get: (host, url, options) => cluster.get(host, url, options),
-    endpoint: (host) => previewEndpoint(cluster.endpoint(host), record),
-  }
-}
-
-/** Lists every call explicitly, so that a new call cannot slip into a plan unchecked. */
-function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndpoint {
-  const { host, url } = endpoint
-  const changing =
-    <Arguments extends readonly unknown[]>(
-      call: string,
-      request: (...given: Arguments) => object = () => ({}),
-    ): ((...given: Arguments) => Promise<never>) =>
-    async (...given) =>
-      stop(record, { kind: 'call', host, call, request: asJson(request(...given)) })
-  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
-  return {
-    host,
-    url,
-    route: () => endpoint.route(),
-    clusterVersion: (options) => endpoint.clusterVersion(options),
-    status: (options) => endpoint.status(options),
-    members: (linearizable, options) => endpoint.members(linearizable, options),
-    readThroughQuorum: (options) => endpoint.readThroughQuorum(options),
-    key: (key, revision, options) => endpoint.key(key, revision, options),
-    count: (prefix, revision, options) => endpoint.count(prefix, revision, options),
-    usesAuth: (options) => endpoint.usesAuth(options),
-    alarms: (options) => endpoint.alarms(options),
-    hash: (revision, options) => endpoint.hash(revision, options),
-    snapshot: (options) => endpoint.snapshot(options),
-    put: changing('KV.Put', (key: Uint8Array) => ({ key: text(key) })),
-    remove: changing('KV.DeleteRange', (key: Uint8Array) => ({ key: text(key) })),
-    addMember: changing('Cluster.MemberAdd', (peerUrls: readonly string[], learner: boolean) => ({
-      peerUrls,
-      learner,
-    })),
-    removeMember: changing('Cluster.MemberRemove', (id: string) => ({ id })),
-    updateMember: changing('Cluster.MemberUpdate', (id: string, peerUrls: readonly string[]) => ({
-      id,
-      peerUrls,
-    })),
-    promoteMember: changing('Cluster.MemberPromote', (id: string) => ({ id })),
-    moveLeader: changing('Maintenance.MoveLeader', (toId: string) => ({ toId })),
-    disarm: changing('Maintenance.Alarm', (alarm: object) => ({ action: 'DEACTIVATE', ...alarm })),
-    compact: changing('KV.Compact', (revision: number) => ({ revision })),
-    lengthenLog: changing('Maintenance.Alarm', () => ({ action: 'DEACTIVATE' })),
-    defragment: changing('Maintenance.Defragment'),
-    downgrade: changing('Maintenance.Downgrade', (action: string, version: string) => ({ action, version })),
-  }
-}

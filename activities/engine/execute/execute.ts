@@ -10,11 +10,10 @@ import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../.
 import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
-import { bringingPrograms } from '../../etcd/upgrade/pod-programs.ts'
 import { guarded, harms, oneDisruption, refuseOtherCluster } from './guards.ts'
 import { kindOf } from './kind-of.ts'
-import { clusterNamed, etcdClusterNamed } from '../../common/look-up.ts'
-import { changeObserver, commandObserver } from './observers.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { commandObserver } from './observers.ts'
 import { type Ended, recordedCall, type RecordedCall } from './recorded-call.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { workerFiles } from './worker-files.ts'
@@ -246,13 +245,12 @@ async function contextFor(performance: Performance, signal: AbortSignal): Promis
       },
     },
     host: (name, at) => hostsAt(name, at).host(name, { ...scope, onCommand: withPrograms(at) }),
-    cluster: (name) =>
-      environment.etcd.cluster(etcdClusterNamed(inventory, name), changeObserver(record.recorder)),
+    ...environment.system.clients(inventory, record.recorder),
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
   const host: ActionContext['host'] = (name, at) =>
     hostsAt(name, at).host(name, { ...scope, onCommand: recorded })
-  const withPrograms = bringingPrograms({ ...context, host }, recorded)
+  const withPrograms = environment.system.prepareCommands({ ...context, host }, recorded)
   return context
 }
 

@@ -19,7 +19,7 @@ export async function guarded(
   action: Pick<Action, 'effect'>,
   { disrupts, takes }: PreparedAction,
   context: ActionContext,
-  environment: Pick<Environment, 'kinds'>,
+  environment: Pick<Environment, 'kinds' | 'system'>,
 ): Promise<readonly Refusal[]> {
   const kind = (name: string) => kindOf(environment, context.inventory, name)
   if (context.quorum === 'lost') {

@@ -3,18 +3,17 @@ import type { Environment } from '../action/environment.ts'
 import type { ClusterKind } from '../action/kind.ts'
 import { InputError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { etcdKind } from '../../etcd/kind.ts'
 
 /** Returns the kind of a cluster. Throws `InputError` for an unknown cluster or kind. */
 export function kindOf(
-  { kinds }: Pick<Environment, 'kinds'>,
+  { kinds, system }: Pick<Environment, 'kinds' | 'system'>,
   inventory: Inventory,
   name: string,
 ): ClusterKind {
   const { kind } = clusterNamed(inventory, name)
-  const found = kind === undefined ? etcdKind : kinds.get(kind)
+  const found = kind === undefined ? system.kind : kinds.get(kind)
   if (found) return found
-  const known = ['etcd', ...kinds.keys()].join(', ')
+  const known = [system.name, ...kinds.keys()].join(', ')
   throw new InputError(
     `${name} is of the kind ${kind}, which this worker does not know. It knows ${known}. Add the file of the kind to QUORATE_ACTIONS.`,
   )

@@ -1,14 +1,7 @@
-import { createHash } from 'node:crypto'
-import { isUtf8 } from 'node:buffer'
 import { constants } from 'node:os'
-import type { Json } from '../../../dsl/program/program.ts'
 import type { Action } from '../action/action.ts'
-import { messageOf } from '../../../dsl/util/text.ts'
-import { asJson } from '../../common/as-json.ts'
-import type { ChangeObserver } from '../../etcd/client/cluster.ts'
-import { EtcdError } from '../../etcd/client/errors.ts'
 import { digested, printed } from './printed.ts'
-import type { Recorder } from './recorder.ts'
+import type { Recorder } from '../action/record.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import type { CommandObserver, CommandOutcome } from '../../host/ssh/hosts.ts'
 
@@ -57,32 +50,3 @@ const signalNames = new Map(
 /** Returns the name of the signal that ended a command. Its exit code is then 128 + the number of the signal. */
 const signalOf = (code: number): string | undefined => signalNames.get(code - 128)
 
-/** Records every call that changes a cluster, before it is sent and after it ended. */
-export function changeObserver(record: Recorder): ChangeObserver {
-  return async ({ host, call, request }) => {
-    const entry = record.entries()
-    await record.intent(entry('etcd.begun', { call, request: asJson(readable(request)) }, { host }), 'effect')
-    return async ({ ms, error }) => {
-      if (error === undefined) return record.outcome(entry('etcd.done', { call, ms }, { host }))
-      const unknown = !(error instanceof EtcdError) || error.ambiguous
-      return record.outcome(
-        entry(unknown ? 'etcd.unknown' : 'etcd.failed', { call, ms, message: messageOf(error) }, { host }),
-      )
-    }
-  }
-}
-
-/** Replaces bytes in a request by text if they are short and valid UTF-8, else by their size and digest. */
-function readable(request: object): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(
-    Object.entries(request).map(([field, value]: [string, unknown]) => [
-      field,
-      value instanceof Uint8Array ? bytesAsJson(value) : value,
-    ]),
-  )
-}
-
-function bytesAsJson(bytes: Uint8Array): Json {
-  if (bytes.length <= 1024 && isUtf8(bytes)) return Buffer.from(bytes).toString()
-  return { bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') }
-}

@@ -2,19 +2,9 @@ import { setMaxListeners } from 'node:events'
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { ActionContext } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
-import {
-  type ChangeRecord,
-  changeRecord,
-  previewCluster,
-  previewElsewhere,
-  previewFiles,
-  previewHost,
-  previewHttp,
-  previewProgram,
-} from '../action/preview-context.ts'
+import { type ChangeRecord, changeRecord, previewElsewhere, previewFiles, previewHost, previewHttp, previewProgram } from '../action/preview-context.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
-import { bringingPrograms } from '../../etcd/upgrade/pod-programs.ts'
-import { clusterNamed, etcdClusterNamed } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { kindOf } from './kind-of.ts'
 
@@ -55,10 +45,10 @@ export async function readingContext(
     files: previewFiles(record),
     host: (name, at) =>
       previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record),
-    cluster: (name) => previewCluster(environment.etcd.cluster(etcdClusterNamed(inventory, name)), record),
+    ...environment.system.previewClients(inventory, record),
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
-  const withPrograms = bringingPrograms({
+  const withPrograms = environment.system.prepareCommands({
     ...context,
     host: (name, at) => hostsAt(name, at).host(name, { signal }),
   })

@@ -6,7 +6,8 @@ import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { whyOf } from '../action/record-error.ts'
-import { type Entry, type Recorded, recorder, type Recorder } from './recorder.ts'
+import { type Recorded, recorder } from './recorder.ts'
+import type { Entry, Recorder } from '../action/record.ts'
 
 export interface Ended {
   readonly name: 'action.done' | 'action.found'

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EventData, EventName, NewEvent } from '../../../audit/record/event.ts'
+import type { NewEvent } from '../../../audit/record/event.ts'
 import type { ActionRequest } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
+import type { Entry, Recorder } from '../action/record.ts'
 import { RecordError } from '../action/record-error.ts'
 import { turns } from '../../common/turns.ts'
 
@@ -12,41 +13,6 @@ export interface Recorded {
   readonly request: Pick<ActionRequest, 'run' | 'step' | 'summary'>
   readonly environment: Pick<Environment, 'record' | 'recordWaitMs'>
   readonly attempt: { readonly id: string; readonly number: number; readonly signal: AbortSignal }
-}
-
-/** Records what one attempt at an action does. */
-export interface Recorder {
-  /** Returns a function that makes the events about one thing, such as a command. Their IDs share the next number. */
-  entries(): MakeEntry
-  /**
-   * Records something before it is done. Resolves once the event and all earlier ones are durable. If that fails, this
-   * call and all later ones throw, and the attempt must stop. `effect` means that the caller makes a change next.
-   */
-  intent(entry: Entry, effect?: 'effect'): Promise<void>
-  /** Records an outcome. If that fails, keeps it for the next write. Never throws. */
-  outcome(entry: Entry): Promise<void>
-  /** Records what changed nothing. It goes with the next write, or after a second, because each write waits for a disk. */
-  later(entry: Entry): Promise<void>
-  /** Records the end of the attempt, with retries. Returns the error if that fails. */
-  last(entries: readonly Entry[]): Promise<unknown>
-  /** Notes a change that has no event. */
-  touch(): void
-  /** The error after which the attempt must stop. */
-  readonly stopped: RecordError | undefined
-  /** Aborts when `stopped` is set. */
-  readonly signal: AbortSignal
-}
-
-export type MakeEntry = <Name extends EventName>(
-  name: Name,
-  data: EventData[Name],
-  more?: { readonly host?: string; readonly blobs?: readonly Uint8Array[] },
-) => Entry
-
-export interface Entry {
-  readonly event: NewEvent
-  /** The contents of the digests in the event. */
-  readonly blobs: readonly Uint8Array[]
 }
 
 export function recorder({ action, request, environment, attempt }: Recorded): Recorder {

@@ -1,5 +1,5 @@
 import { type Cluster, clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 
 /** The way in which the members of a new cluster find each other. */

@@ -5,7 +5,8 @@ import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { whileListening } from '../../host/inspect/listener.ts'
 import { portsSeenFrom } from '../../host/inspect/ports.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 export const bootstrapNetwork = defineAction({
   name: 'etcd.bootstrap.network',

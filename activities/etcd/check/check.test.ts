@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import type { Environment } from '../../engine/action/environment.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
 import { checkInventory } from './check.ts'
 
 test('a host that was left out and cannot be checked is reported with the reason', async () => {
@@ -22,7 +22,7 @@ test('a host that was left out and cannot be checked is reported with the reason
     inventory: async () => ({ clusters: { demo } }),
     etcd: { cluster: () => ({ name: 'demo', hosts: [] }) },
     hosts: () => ({ host: (name: string) => ({ name, exec }) }),
-  } as unknown as Environment
+  } as unknown as EtcdEnvironment
   const found = await checkInventory(environment, 'demo')
   expect(found.find(({ where }) => where === 'h1')?.seen).toMatch(/^it cannot be checked: .*out of memory/)
 })

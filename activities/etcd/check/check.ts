@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { dataDirectories } from '../host/data-directories.ts'
-import type { Environment } from '../../engine/action/environment.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
 import { certificateExpiries, certificateObstacles } from '../config/certificates.ts'
 import { runningSettings } from '../config/running-etcd.ts'
 import { readSettings } from '../config/settings-on-host.ts'
@@ -18,13 +18,14 @@ import { serviceFacts } from '../managers/proof.ts'
 import { jobsEndWithLink } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Difference, difference, judgeHost } from './judge-host.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 /**
  * Compares the inventory of a cluster with its hosts and members, and returns the differences. Changes nothing. Throws
  * `InputError` for an unknown cluster.
  */
-export async function checkInventory(environment: Environment, name: string): Promise<readonly Difference[]> {
+export async function checkInventory(environment: EtcdEnvironment, name: string): Promise<readonly Difference[]> {
   const inventory = await environment.inventory()
   const cluster = clusterNamed(inventory, name)
   const own = await checkWorkersFiles(cluster)

@@ -1,4 +1,4 @@
-import type { Environment } from '../../engine/action/environment.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { Route } from '../../host/ssh/race.ts'
 
@@ -13,7 +13,7 @@ export interface MemberRoute {
 }
 
 /** Returns the routes that the last calls to the members of a cluster took. */
-export async function routesOf(environment: Environment, name: string): Promise<readonly MemberRoute[]> {
+export async function routesOf(environment: EtcdEnvironment, name: string): Promise<readonly MemberRoute[]> {
   const cluster = clusterNamed(await environment.inventory(), name)
   const etcd = environment.etcd.cluster(cluster)
   return Object.entries(cluster.members).map(([member, host]) => {

@@ -1,5 +1,5 @@
 import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from './look-up.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { ChangeObserver, EtcdCluster } from './cluster.ts'
 import { clusterVersion } from './cluster-version.ts'
@@ -7,7 +7,8 @@ import { etcdEndpoint } from './endpoint.ts'
 import { createPages, type Pages } from './pages.ts'
 import { tlsSource, type TlsSource } from './tls-files.ts'
 import { type TokenKeeper, tokenKeeper, withToken } from './token.ts'
-import { createWay, type OwnHost, type Way } from './way.ts'
+import { createWay, type Way } from './way.ts'
+import type { OwnHost } from '../../host/ssh/own-host.ts'
 
 /** A worker's channels to etcd members. Each is opened on first use and stays open until the pool is closed. */
 export interface EtcdPool {

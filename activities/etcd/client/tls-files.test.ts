@@ -8,7 +8,7 @@ import { type Authority, createAuthority } from '../../../lab/hosts/pki.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import type { ClientTls, Cluster } from '../../../dsl/inventory/inventory.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from './look-up.ts'
 import { createEtcdPool } from './pool.ts'
 import { tlsSource } from './tls-files.ts'
 

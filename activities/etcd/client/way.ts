@@ -2,6 +2,7 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import type { OwnHost } from '../../host/ssh/own-host.ts'
 import {
   type Contender,
   firstReached,
@@ -9,16 +10,6 @@ import {
   type Route,
   type Unreached,
 } from '../../host/ssh/race.ts'
-
-/** The host of a member, as a place from which to connect to it. */
-export interface OwnHost {
-  /** True if a loopback address means the same machine to this host and to the worker. */
-  readonly isWorkersMachine: boolean
-  /** Connects from the host to a port of its member. Never throws. */
-  connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
-  /** Waits for a login that the host has begun to answer. Returns false if there is none, or if it fails. */
-  finishLogin(): Promise<boolean>
-}
 
 /** Returns `undefined` if there is no SSH to the host. */
 export type FindOwnHost = () => Promise<OwnHost | undefined>

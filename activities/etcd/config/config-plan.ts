@@ -1,7 +1,7 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { setElsewhere } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound, settingsIn, withSettings } from './config-file.ts'

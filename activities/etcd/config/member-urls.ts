@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { settingsAsWritten } from './settings-on-host.ts'
 
 /** The place that a member's URLs are for, before and after a change. */

@@ -1,6 +1,7 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import {
   type Manifest,
   readManifest,

@@ -1,6 +1,7 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
 import { type DataDirectories, dataDirectories, isClosed } from '../host/data-directories.ts'
 import { asidePrefix, moveWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'

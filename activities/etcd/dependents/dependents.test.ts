@@ -21,7 +21,8 @@ import { allocatePorts, type PortLease } from '../../../lab/ports.ts'
 import { type Lab, startProcessLab } from '../../../lab/process.ts'
 import { eventually } from '../../../test/support/etcd-processes.ts'
 import { catalogue } from '../../catalogue.ts'
-import { createEnvironment, type Environment } from '../../engine/action/environment.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
+import { createEnvironment } from '../../environment.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { afterOutput } from './outcome.ts'
@@ -32,7 +33,7 @@ import { unrecorded } from '../../engine/action/record.ts'
 jest.setTimeout(60_000)
 
 let lab: Lab
-let environment: Environment
+let environment: EtcdEnvironment
 let root: string
 const standIns = resolve(__dirname, '../../../test/stand-ins')
 const at = (...names: string[]): string => join(lab.host('h4').layout.root, 'etc', ...names)

@@ -7,6 +7,7 @@ import { catalogue } from '../../catalogue.ts'
 import type { Environment } from '../../engine/action/environment.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import type { ChangeObserver, EtcdCluster } from '../client/cluster.ts'
+import { etcdSystem } from '../system.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
@@ -52,7 +53,7 @@ async function act(
       },
       close: async () => undefined,
     }),
-    etcd: { cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined },
+    system: etcdSystem({ cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined }),
     kinds: new Map(),
     http: async () => {
       throw new Error('nothing is to be sent')

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { clusterNamed, hostOfMember, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
 import { assess } from './assess.ts'
 import type { CallOptions } from '../client/channel.ts'

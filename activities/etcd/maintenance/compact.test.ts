@@ -3,7 +3,7 @@ import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { startEtcd } from '../../../test/support/etcd-processes.ts'
 import { createEtcdPool } from '../client/pool.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { compactMember } from './compact.ts'
 
 const MiB = 2 ** 20

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import type { MemberView } from '../inspect/inspection.ts'
 import { compareLogEnds, dataDirectories, type LogEnd, logEnd } from '../host/data-directories.ts'
 import type { HostSeen, Move, Survey, Surveyed } from './survey-view.ts'

@@ -1,7 +1,7 @@
 import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { MemberView } from '../inspect/inspection.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 /**
  * Returns the quota of a member's database in bytes; 0 if unknown. Since 3.6 it is in the member's status; before, only in

@@ -4,9 +4,11 @@ import { type Availability, availabilityIn } from '../../../dsl/inventory/availa
 import { type ClusterStatus, clusterStatusIn } from '../../../dsl/inventory/member-status.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../../workflows/contract/ports.ts'
-import { type Environment, ownHostsOf } from '../../engine/action/environment.ts'
+import type { Environment } from '../../engine/action/environment.ts'
+import { ownHostsOf } from '../client/environment.ts'
 import { readingContext } from '../../engine/execute/reading-context.ts'
 import { createEtcdPool } from '../client/pool.ts'
+import { etcdSystem } from '../system.ts'
 import { asJson } from '../../common/as-json.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { MonitorContext } from './context.ts'
@@ -46,7 +48,7 @@ export async function monitorCluster(
       })
     : undefined
   const look = async () =>
-    (await readingContext({ ...environment, etcd: pool }, { run }, attempt.signal)).members(name)
+    (await readingContext({ ...environment, system: etcdSystem(pool) }, { run }, attempt.signal)).members(name)
   const watching = watchMembers(look, attempt.signal, (latest) => (sight = latest))
   try {
     while (!attempt.signal.aborted) {

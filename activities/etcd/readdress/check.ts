@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { certificateCheck } from '../reconfigure/check.ts'
 import { readAddresses, readdressed } from './addresses.ts'

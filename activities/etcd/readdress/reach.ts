@@ -1,6 +1,6 @@
 import { jobKey } from '../../engine/action/job-key.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { whileListening } from '../../host/inspect/listener.ts'
 import { portsSeenFrom } from '../../host/inspect/ports.ts'
 import type { Places } from './look.ts'

@@ -3,7 +3,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { judgeHashes, type MemberHash } from '../client/compare-hashes.ts'
 import { whatEachHolds } from '../inspect/judge-data.ts'
 import { ActionError } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { hashDatabase } from './read-database.ts'
 import type { HostView } from './survey-view.ts'
 

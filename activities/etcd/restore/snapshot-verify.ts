@@ -5,7 +5,8 @@ import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-scr
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { hostFacts } from '../host/facts.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 export const snapshotVerify = defineAction({
   name: 'snapshot.verify',

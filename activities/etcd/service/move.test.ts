@@ -9,19 +9,21 @@ import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { type Lab, startProcessLab } from '../../../lab/process.ts'
 import { eventually } from '../../../test/support/etcd-processes.ts'
 import { catalogue } from '../../catalogue.ts'
-import { createEnvironment, type Environment } from '../../engine/action/environment.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
+import { createEnvironment } from '../../environment.ts'
 import { settingsIn } from '../config/config-file.ts'
 import { type Inspection, inspection } from '../inspect/inspection.ts'
 import { writeKey } from '../../../lab/keys.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import { checkInventory } from '../check/check.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
 
 jest.setTimeout(30_000)
 
 let lab: Lab
-let environment: Environment
+let environment: EtcdEnvironment
 let root: string
 const cluster = 'demo'
 

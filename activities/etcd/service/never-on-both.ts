@@ -20,7 +20,8 @@ import { RefusedError } from '../../common/failure.ts'
 import { parseUrl } from '../config/member-urls.ts'
 import { isOwnAddress } from '../config/own-addresses.ts'
 import { whyNoAnswer } from '../inspect/reached-by.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 
 /**

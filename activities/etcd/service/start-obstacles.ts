@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { notBindable } from '../../host/inspect/bindable.ts'
 import { certificateObstacles } from '../config/certificates.ts'
 import { settingsIn } from '../config/config-file.ts'

@@ -1,6 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { clusterNamed, layoutOn } from '../../common/look-up.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { dataDirectories } from '../host/data-directories.ts'
 import { noteStopWords } from '../host/last-ran-here.ts'
 import type { Identity } from '../host/wal-head.ts'

@@ -3,7 +3,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { type Answer, no, unlessProblems } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { imageOn, presentImage } from './pod-image.ts'
 import {

@@ -2,7 +2,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 
 /** The part of the log that a member reads when it starts. */

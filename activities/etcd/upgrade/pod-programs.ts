@@ -1,6 +1,6 @@
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'

@@ -1,5 +1,5 @@
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 /** Returns the other members of all clusters that start from the binDir of a host, as "NAME of CLUSTER". Pure. */
 export function membersSharing({ clusters }: Inventory, own: Cluster, host: string): readonly string[] {

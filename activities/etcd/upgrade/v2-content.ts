@@ -1,6 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { layoutOn } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
 
 /**
  * Checks whether a member of 3.5 has keys in its v2 store, with which 3.6 does not start. Returns a sentence, or "" if it

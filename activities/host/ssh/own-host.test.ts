@@ -9,9 +9,10 @@ import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { proxyTo } from '../../../lab/ssh-host/proxy.ts'
 import { type EtcdProcesses, eventually, startEtcd } from '../../../test/support/etcd-processes.ts'
-import { createEnvironment } from '../../engine/action/environment.ts'
+import { createEnvironment } from '../../environment.ts'
 import { unrecorded } from '../../engine/action/record.ts'
-import { hostNamed, layoutOn } from '../../common/look-up.ts'
+import { hostNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../../etcd/client/look-up.ts'
 
 // The member `a` listens on loopback. Behind the bastion `gate` that is not the worker's loopback. Nothing runs on `b`.
 let etcd: EtcdProcesses

@@ -3,9 +3,18 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
-import type { OwnHost } from '../../etcd/client/way.ts'
 import type { Connection } from './connection.ts'
 import type { ConnectionPool } from './pool.ts'
+
+/** The host of a member, as a place from which to connect to it. */
+export interface OwnHost {
+  /** True if a loopback address means the same machine to this host and to the worker. */
+  readonly isWorkersMachine: boolean
+  /** Connects from the host to a port of its member. Never throws. */
+  connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
+  /** Waits for a login that the host has begun to answer. Returns false if there is none, or if it fails. */
+  finishLogin(): Promise<boolean>
+}
 
 /** The failures of the last moment, by address and port. Callers poll, and each attempt costs a line in sshd's log. */
 export type RecentFailures = Map<string, { readonly untilMs: number; readonly failure: Unreached }>

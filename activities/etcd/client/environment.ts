@@ -1,0 +1,26 @@
+import type { Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Environment } from '../../engine/action/environment.ts'
+import type { EtcdCluster } from './cluster.ts'
+import type { EtcdPool, OwnHosts } from './pool.ts'
+
+declare module '../../engine/action/action.ts' {
+  interface SystemClients {
+    /** Returns a client for an etcd cluster of the inventory, with one endpoint per member. */
+    cluster(name: string): EtcdCluster
+  }
+}
+
+/** An environment with its channels to etcd members, for code that asks them outside of an action. */
+export interface EtcdEnvironment extends Environment {
+  readonly etcd: EtcdPool
+}
+
+/** Lets an etcd client ask members from their own hosts. While the inventory is invalid, the last valid one counts. */
+export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>): OwnHosts {
+  let last: Inventory | undefined
+  return async (name) => {
+    last = await environment.inventory().catch(() => last)
+    return last && Object.hasOwn(last.hosts, name) ? environment.hosts(last).ownHost(name, last) : undefined
+  }
+}
+
