@@ -4,7 +4,7 @@ import process from 'node:process'
 import { cacheDirectory } from '../lab/programs/binaries.ts'
 import { installOnce } from '../lab/programs/install.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
-import type { Way } from '../lab/programs/ways.ts'
+import type { InstallMethod } from '../lab/programs/ways.ts'
 import type { World } from './world.ts'
 
 /** Runs a playbook. Throws if it fails. */
@@ -55,7 +55,7 @@ async function findAnsible(say: (line: string) => void): Promise<string> {
 const PRINT_TAG = 'import sys; print(sys.implementation.cache_tag)'
 
 /** Installs into a normal directory. A virtual environment could not be renamed afterwards. */
-const pipWay: Way = {
+const pipWay: InstallMethod = {
   name: 'the PyPI wheels by pip',
   async install(directory) {
     const packages = join(directory, 'packages')

@@ -23,8 +23,14 @@ const taskQueue = 'bare'
 
 /** Returns the arguments with which Temporal's own command runs such a workflow. */
 export const bareRun = (address: string, steps: number): readonly string[] => [
-  ...['workflow', 'execute', `--address=${address}`, `--task-queue=${taskQueue}`],
-  ...['--type=bare', `--input=${steps}`, '--input=0', '--output=json'],
+  'workflow',
+  'execute',
+  `--address=${address}`,
+  `--task-queue=${taskQueue}`,
+  '--type=bare',
+  `--input=${steps}`,
+  '--input=0',
+  '--output=json',
 ]
 
 /** Starts the worker, and returns when it has run a workflow. */

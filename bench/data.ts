@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createEtcdClient, type MemberStatus } from '../lab/etcd-client.ts'
+import { createEtcdClient, type LabMemberStatus } from '../lab/etcd-client.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { runOn } from './world.ts'
 
@@ -122,7 +122,7 @@ async function lead(lab: HostsLab, host: string): Promise<void> {
   }
 }
 
-async function statusOf(lab: HostsLab, host: string): Promise<MemberStatus> {
+async function statusOf(lab: HostsLab, host: string): Promise<LabMemberStatus> {
   const client = createEtcdClient(lab.host(host).endpoint, lab.tls)
   try {
     return await client.status()

@@ -140,13 +140,13 @@ function printTable(rows: readonly Row[]): void {
     limit,
   } of rows) {
     const cells = [
-      ...[
-        procedure,
-        figure,
-        `${peer}: ${withUnit(figure, peerValue)}`,
-        `${quorate}: ${withUnit(figure, quorateValue)}`,
-      ],
-      ...[ratio.toFixed(2), `${ratios[0]?.toFixed(2)} – ${ratios.at(-1)?.toFixed(2)}`, goal ?? ''],
+      procedure,
+      figure,
+      `${peer}: ${withUnit(figure, peerValue)}`,
+      `${quorate}: ${withUnit(figure, quorateValue)}`,
+      ratio.toFixed(2),
+      `${ratios[0]?.toFixed(2)} – ${ratios.at(-1)?.toFixed(2)}`,
+      goal ?? '',
       limit?.toFixed(2) ?? '',
     ]
     console.log(`| ${cells.join(' | ')} |`)

@@ -11,11 +11,11 @@ const builtSpecs = join(import.meta.dirname, '..', 'catalogue.json')
 let builtIn: Promise<Catalogue> | undefined
 
 /** Returns the specs of all actions: those of Quorate, and the valid ones of the user. */
-export const actionSpecs = async (environment: NodeJS.ProcessEnv): Promise<Catalogue> =>
-  (await allActions(environment)).catalogue
+export const loadActionSpecs = async (environment: NodeJS.ProcessEnv): Promise<Catalogue> =>
+  (await loadActions(environment)).catalogue
 
 /** Also returns the files of the user that cannot be used, each with the reason. */
-export async function allActions(
+export async function loadActions(
   environment: NodeJS.ProcessEnv,
 ): Promise<{ readonly catalogue: Catalogue; readonly problems: readonly string[] }> {
   // Reading the built file is much faster than loading the actions.

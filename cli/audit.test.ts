@@ -54,7 +54,10 @@ test('a record that is not there is named, with what makes it', async () => {
 test('runs are listed, the newest first, and by what is asked', async () => {
   const { out } = await audit('list')
   expect(linesOf(out).map((line) => line.split(/ {2,}/)[0])).toEqual([
-    ...['RUN', 'etcd-recover-key-3', 'etcd-recover-key-2', 'etcd-recover-key-1'],
+    'RUN',
+    'etcd-recover-key-3',
+    'etcd-recover-key-2',
+    'etcd-recover-key-1',
   ])
   expect(out).toMatch(/etcd-recover-key-1 +prod +done +2026-03-01 10:00Z +\d.* anna +yes/)
   expect(out).toMatch(/etcd-recover-key-3 +prod +open .* not yet/)

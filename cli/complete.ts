@@ -2,7 +2,7 @@ import { outcomes } from '../audit/report/words.ts'
 import { type Command, commonFlags, type Flags } from './command.ts'
 import { withConnection } from './connection.ts'
 import { inventoryFile } from './files/inventory-file.ts'
-import { localRunbook } from './files/runbook-files.ts'
+import { loadLocalRunbook } from './files/runbook-files.ts'
 import { withRecord } from './record.ts'
 
 type Environment = NodeJS.ProcessEnv
@@ -79,7 +79,7 @@ async function firstArguments(
 const noFlags: Flags = { text: () => undefined, texts: () => [], on: () => false }
 
 const runbookNames = async (environment: Environment): Promise<readonly string[]> =>
-  (await localRunbook('', environment)).names
+  (await loadLocalRunbook('', environment)).names
 
 async function clustersIn(environment: Environment) {
   const { loadInventory } = await import('../worker/inventory.ts')
@@ -93,7 +93,7 @@ async function inputWords(
   cluster: string,
   environment: Environment,
 ): Promise<readonly string[]> {
-  const { compiled } = (await localRunbook(runbook, environment)).found ?? {}
+  const { compiled } = (await loadLocalRunbook(runbook, environment)).found ?? {}
   const inputs = compiled?.ok ? compiled.value.inputs : {}
   if (!begun.includes('='))
     return Object.keys(inputs)

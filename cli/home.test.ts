@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { workerEnvironment } from './commands/worker.ts'
-import { localRunbook } from './files/runbook-files.ts'
+import { loadLocalRunbook } from './files/runbook-files.ts'
 import { announceUp, homeDirectory, readUp, type Up } from './home.ts'
 import { codeOf } from './run-outcome.ts'
 
@@ -59,7 +59,7 @@ describe('with a running `quorate up`', () => {
     ['with its address', { TEMPORAL_ADDRESS: up.address }, true],
     ['with another server', { TEMPORAL_ADDRESS: 'temporal:7233' }, false],
   ])('commands %s know its runbooks if they use its server', async (_how, settings, known) => {
-    const { names } = await localRunbook('mine', { QUORATE_HOME: home, ...settings })
+    const { names } = await loadLocalRunbook('mine', { QUORATE_HOME: home, ...settings })
     expect(names.includes('mine')).toBe(known)
   })
 

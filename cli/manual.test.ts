@@ -9,7 +9,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { readInputs } from './files/read-inputs.ts'
-import { localRunbook } from './files/runbook-files.ts'
+import { loadLocalRunbook } from './files/runbook-files.ts'
 
 /** The manual can be used as it stands: every command, file, link, inventory and policy in it is valid. */
 
@@ -60,7 +60,9 @@ const typed = pages.flatMap(({ name, text }) =>
 
 test('a line is read as a shell reads it', () => {
   expect(called(`QUORATE_BY=grace quorate approve --comment "yes, it's gone" # why`)).toEqual([
-    ...['approve', '--comment', "yes, it's gone"],
+    'approve',
+    '--comment',
+    "yes, it's gone",
   ])
   expect(called('export QUORATE_BY=ada')).toBeUndefined()
   expect(typed.length).toBeGreaterThan(40)
@@ -94,7 +96,7 @@ test('the runbooks and inputs that the guide gives exist', async () => {
     .filter(({ runbook }) => runbook !== '' && runbook !== 'my-restart')
   const programs = new Map<string, Program>()
   for (const name of new Set(starting.map(({ runbook }) => runbook))) {
-    const { found } = await localRunbook(name, { QUORATE_RUNBOOKS: join(root, 'docs/guide/runbooks') })
+    const { found } = await loadLocalRunbook(name, { QUORATE_RUNBOOKS: join(root, 'docs/guide/runbooks') })
     if (found?.compiled.ok === true) programs.set(name, found.compiled.value)
   }
   expect([...programs.keys()]).toContain('restart-member')

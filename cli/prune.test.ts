@@ -26,7 +26,11 @@ test('modules whose sources are gone are removed, those of today’s earlier bui
   prune(root)
   expect(readdirSync(join(root, 'dist/dsl'))).toEqual(['kept.d.ts', 'kept.js', 'kept.js.map'])
   expect(readdirSync(join(root, 'dist/command'))).toEqual([
-    ...['chunk-A.js', 'chunk-C.js', 'chunk-OLD.js', 'late-B.js', 'main.js'],
+    'chunk-A.js',
+    'chunk-C.js',
+    'chunk-OLD.js',
+    'late-B.js',
+    'main.js',
   ])
   expect(existsSync(join(root, 'dist/workflow-bundle.js'))).toBe(true)
 })

@@ -6,14 +6,14 @@ import { openConnection, requireWorker } from '../client/connection.ts'
 import { endWithParent } from '../lab/end-with-parent.ts'
 import { logTail } from '../lab/lab-host.ts'
 import { packageRoot } from '../lab/layout.ts'
-import { endMarked, type Mark, markEnvironment } from '../lab/marker.ts'
+import { endMarked, type ProcessMark, markEnvironment } from '../lab/marker.ts'
 
 export interface WorkerOptions {
   /** Contains its log, its PID (`worker.pid`) and its record. */
   readonly directory: string
   readonly address: string
   readonly inventory: string
-  readonly mark: Mark
+  readonly mark: ProcessMark
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
   readonly signal: AbortSignal

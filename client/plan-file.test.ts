@@ -3,14 +3,12 @@ import type { Plan } from '../workflows/contract/plan.ts'
 import { planText, readPlan } from './plan-file.ts'
 
 const plan: Plan = {
-  ...{
-    format: 1,
-    runbook: 'r',
-    title: 'R',
-    hash: 'h',
-    given: { cluster: 'demo' },
-    inputs: { cluster: 'demo' },
-  },
+  format: 1,
+  runbook: 'r',
+  title: 'R',
+  hash: 'h',
+  given: { cluster: 'demo' },
+  inputs: { cluster: 'demo' },
   effect: 'change',
   by: 'ada',
   madeMs: 1,

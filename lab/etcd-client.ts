@@ -15,7 +15,7 @@ export interface KeyAt {
   readonly revision: number
 }
 
-export interface MemberStatus {
+export interface LabMemberStatus {
   /** Hex. */
   readonly memberId: string
   readonly clusterId: string
@@ -50,7 +50,7 @@ export interface EtcdClient {
   count(): Promise<number>
   /** The hash at a revision (0 for the newest of this member). */
   hash(revision?: number): Promise<KeySpaceHash>
-  status(): Promise<MemberStatus>
+  status(): Promise<LabMemberStatus>
   /** The membership according to the quorum, or with `linearizable: false` according to this member. */
   members(linearizable?: boolean): Promise<readonly ListedMember[]>
   /** The active alarms, such as `NOSPACE`. */

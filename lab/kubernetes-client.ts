@@ -99,14 +99,14 @@ const config = z.object({
   ]),
 })
 
-interface Asked {
+interface RequestSettings {
   readonly method: string
   readonly agent: Agent
   readonly timeoutMs: number
   readonly body: object | undefined
 }
 
-function answerOf(url: URL, { method, agent, timeoutMs, body }: Asked): Promise<ApiAnswer> {
+function answerOf(url: URL, { method, agent, timeoutMs, body }: RequestSettings): Promise<ApiAnswer> {
   return new Promise((resolve, reject) => {
     const headers = { 'content-type': 'application/json' }
     const signal = AbortSignal.timeout(timeoutMs)

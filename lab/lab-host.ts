@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { hostScripts } from './host-scripts.ts'
 import type { LabHostFacts } from './lab-inventory.ts'
 import { packageRoot } from './layout.ts'
-import { type Mark, markEnvironment, markOf } from './marker.ts'
+import { type ProcessMark, markEnvironment, markOf } from './marker.ts'
 import type { EtcdBinaries } from './programs/binaries.ts'
 
 /** Everything that is needed to set up and start a lab host. */
@@ -36,7 +36,7 @@ export function layOutHost(
   writeFileSync(layout.authorizedKeys, publicKey, { mode: 0o600 })
 }
 
-export function markOfHost({ lab, facts }: LabHostSetup): Mark {
+export function markOfHost({ lab, facts }: LabHostSetup): ProcessMark {
   return { lab, host: facts.name }
 }
 

@@ -12,7 +12,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 
 /** The holder of a lock. `since` is an ISO time in UTC. `token` distinguishes holders in one process. */
-export interface LockHolder {
+export interface FileLockHolder {
   readonly pid: number
   readonly host: string
   readonly since: string
@@ -30,7 +30,7 @@ export interface HeldLock {
 export type LockAttempt =
   | HeldLock
   /** `holder` is undefined if the lock changed during the attempt. A retry may succeed. */
-  | { readonly kind: 'held'; readonly holder: LockHolder | undefined }
+  | { readonly kind: 'held'; readonly holder: FileLockHolder | undefined }
 
 export interface LockOptions {
   /** A lock that was not renewed for this time expires. By default a lock expires only with its process. */
@@ -44,7 +44,7 @@ export interface LockOptions {
  */
 export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
   if (readHolder(path) !== undefined && !removeIfStale(path, options)) return held(path)
-  const holder: LockHolder = {
+  const holder: FileLockHolder = {
     pid: process.pid,
     host: hostname(),
     since: new Date().toISOString(),
@@ -77,7 +77,7 @@ export function isAlive(pid: number): boolean {
 const HOLDER_FILE = 'holder.json'
 
 /** Without zod, because every command loads this file, and zod loads slowly. */
-function isHolder(value: unknown): value is LockHolder {
+function isHolder(value: unknown): value is FileLockHolder {
   if (typeof value !== 'object' || value === null) return false
   const { pid, host, since, token }: { pid?: unknown; host?: unknown; since?: unknown; token?: unknown } =
     value
@@ -94,7 +94,7 @@ const REMOVAL_TAKES_AT_MOST_MS = 10_000
 const releasesAtExit = new Set<() => void>()
 let listensForExit = false
 
-function heldLock(path: string, holder: LockHolder): HeldLock {
+function heldLock(path: string, holder: FileLockHolder): HeldLock {
   const release = () => {
     releasesAtExit.delete(release)
     if (readHolder(path)?.token === holder.token) moveAwayAndRemove(path)
@@ -162,7 +162,7 @@ function moveAwayAndRemove(path: string): void {
   rmSync(away, { recursive: true, force: true })
 }
 
-function readHolder(path: string): LockHolder | undefined {
+function readHolder(path: string): FileLockHolder | undefined {
   let text: string
   try {
     text = readFileSync(join(path, HOLDER_FILE), 'utf8')

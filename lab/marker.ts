@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
  * start over SSH and in remote jobs. So all of them are found when the lab ends. For the processes of a host the value
  * contains its name: `ID/h1`.
  */
-export interface Mark {
+export interface ProcessMark {
   readonly lab: string
   readonly host?: string
 }
@@ -18,11 +18,11 @@ export interface MarkedProcess {
   readonly command: string
 }
 
-export function markOf({ lab, host }: Mark): string {
+export function markOf({ lab, host }: ProcessMark): string {
   return host === undefined ? lab : `${lab}/${host}`
 }
 
-export function markEnvironment(mark: Mark): Record<string, string> {
+export function markEnvironment(mark: ProcessMark): Record<string, string> {
   return { QUORATE_LAB: markOf(mark) }
 }
 
@@ -30,7 +30,7 @@ export function markEnvironment(mark: Mark): Record<string, string> {
  * Finds the running processes with a mark. Those of a lab include those of its hosts. Processes of other users are not
  * found, and on macOS neither are programs of the system, such as `sh` and `sleep`, which hide their environment.
  */
-export async function findMarked(mark: Mark): Promise<MarkedProcess[]> {
+export async function findMarked(mark: ProcessMark): Promise<MarkedProcess[]> {
   const exact = `QUORATE_LAB=${markOf(mark)}`
   const carries = (entry: string): boolean => entry === exact || entry.startsWith(`${exact}/`)
   return platform() === 'linux' ? await findInProc(carries) : await findWithPs(carries)
@@ -41,7 +41,7 @@ export async function findMarked(mark: Mark): Promise<MarkedProcess[]> {
  * It returns when two searches in a row have found none, because a process may start another one during a search.
  * It throws when a process still runs 10 s after `graceMs`.
  */
-export async function endMarked(mark: Mark, graceMs = 0): Promise<void> {
+export async function endMarked(mark: ProcessMark, graceMs = 0): Promise<void> {
   const startedMs = Date.now()
   const terminated = new Set<number>()
   let emptySearches = 0

@@ -103,8 +103,14 @@ export async function startPooler(
   const userList = join(directory, 'users.txt')
   writeFileSync(userList, users.map((user) => `"${user}" ""\n`).join(''))
   const settings = [
-    ...['[databases]', `* = host=${host}`, '[pgbouncer]', `unix_socket_dir = ${directory}`],
-    ...['listen_port = 5432', 'auth_type = trust', `auth_file = ${userList}`, ...more],
+    '[databases]',
+    `* = host=${host}`,
+    '[pgbouncer]',
+    `unix_socket_dir = ${directory}`,
+    'listen_port = 5432',
+    'auth_type = trust',
+    `auth_file = ${userList}`,
+    ...more,
   ]
   writeFileSync(file, `${settings.join('\n')}\n`)
   const owner = ownerOf(directory)

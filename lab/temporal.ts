@@ -50,8 +50,13 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
     address,
     program: binary,
     args: [
-      ...['server', 'start-dev', `--ip=${LOOPBACK}`, `--port=${port}`, `--ui-port=${uiPort}`],
-      ...[`--http-port=${httpPort}`, `--metrics-port=${metricsPort}`],
+      'server',
+      'start-dev',
+      `--ip=${LOOPBACK}`,
+      `--port=${port}`,
+      `--ui-port=${uiPort}`,
+      `--http-port=${httpPort}`,
+      `--metrics-port=${metricsPort}`,
       ...(databaseFile === undefined
         ? []
         : [`--db-filename=${databaseFile}`, '--sqlite-pragma=journal_mode=WAL']),

@@ -36,7 +36,7 @@ export interface WriterFigures {
   readonly durationMs: number
 }
 
-export interface Verification {
+export interface WritesVerification {
   readonly acknowledged: number
   /** Acknowledged keys that are missing or have another revision. */
   readonly lost: readonly string[]
@@ -50,7 +50,7 @@ export interface Writer {
   /** The acknowledged keys with their revisions. */
   acknowledged(): ReadonlyMap<string, number>
   /** Reads all acknowledged keys from one member. Throws when it does not answer. */
-  verify(endpoint: string): Promise<Verification>
+  verify(endpoint: string): Promise<WritesVerification>
 }
 
 export function startWriter(options: WriterOptions): Writer {

@@ -6,13 +6,13 @@ import type { FailureKind } from '../workflows/contract/ports.ts'
 import { matchesStep, precision } from './step-names.ts'
 import { failureWords } from './test-schema.ts'
 
-export type Answer =
+export type ScriptedAnswer =
   | { readonly kind: 'output'; readonly fields: Values }
   | { readonly kind: FailureKind; readonly message: string }
 
 /** The answers under one name of `given`. */
 interface Given {
-  readonly answers: readonly Answer[]
+  readonly answers: readonly ScriptedAnswer[]
   /** The single answer applies to every call, and supplies the fields that more specific answers leave out. */
   readonly always: boolean
 }
@@ -38,7 +38,7 @@ export class Answers {
   }
 
   /** The next answer for a call. Without a given answer, the call succeeds with an empty output. */
-  next(action: string, path: string): Answer {
+  next(action: string, path: string): ScriptedAnswer {
     const names = this.#namesFor(action, path)
     const given = this.#mergedFor(names)
     const last = names.at(-1)
@@ -69,7 +69,7 @@ export class Answers {
   }
 }
 
-const emptyOutput: Answer = { kind: 'output', fields: {} }
+const emptyOutput: ScriptedAnswer = { kind: 'output', fields: {} }
 
 /** The specific answers, completed with the fields of a general answer that applies always. */
 function merged(specific: Given | undefined, general: Given | undefined): Given | undefined {
@@ -89,7 +89,7 @@ function givenOf(source: unknown): Given | undefined {
     : { answers: [answerOf(source)], always: true }
 }
 
-function answerOf(source: unknown): Answer {
+function answerOf(source: unknown): ScriptedAnswer {
   const word = failureWord(source)
   const fields = isFields(source) ? source : {}
   if (word === undefined) return { kind: 'output', fields }

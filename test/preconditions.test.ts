@@ -13,7 +13,7 @@ const activities = resolve(__dirname, '../activities')
 
 /** The engine's own refusals, for every action: an invalid input, a name that the inventory lacks, a failed login to a host or to etcd. */
 const ofTheEngine =
-  /^(engine\/action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|common\/redact\/secret-value\.ts secretValue$)/
+  /^(engine\/action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|common\/redact\/secret-value\.ts resolveSecret$)/
 
 const changing = [...moduleAt(join(activities, 'catalogue.ts')).imports.values()].flatMap((binding) => {
   const action = jest.requireActual<Record<string, Action>>(binding.file)[binding.name]

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { snapshotFunctions } from '../activities/etcd/backup/snapshot-script.ts'
 import { hashesArgv, hashesInput, parseHashes } from '../activities/host/copy/copy-hashes.ts'
-import { blockBytes, type Entry } from '../activities/host/copy/copy-manifest.ts'
+import { blockBytes, type ManifestEntry } from '../activities/host/copy/copy-manifest.ts'
 import { logEnd } from '../activities/etcd/host/data-directories.ts'
 import type { RemoteHost } from '../activities/host/ssh/remote-host.ts'
 
@@ -33,7 +33,7 @@ describe.each(hasPython ? ['with', 'without'] : ['without'])('%s Python', (way) 
   const names = process.platform === 'linux' ? (['sha256', 'blake2b512'] as const) : (['sha256'] as const)
   test.each(names)('the blocks of a file are hashed with %s', (name) => {
     const blocks = [randomBytes(blockBytes), Buffer.alloc(blockBytes), randomBytes(77)]
-    const files = [{ path: `it's a "file" $é`, sizeBytes: 2 * blockBytes + 77 } as Entry] as const
+    const files = [{ path: `it's a "file" $é`, sizeBytes: 2 * blockBytes + 77 } as ManifestEntry] as const
     writeFileSync(join(root, files[0].path), Buffer.concat(blocks))
     const { stdout } = run(hashesArgv(root, name, join(root, way)), 'dd', hashesInput(files))
     expect([...parseHashes(stdout, files, root).values()]).toEqual([blocks.map((each) => hashOf(each, name))])

@@ -3,13 +3,13 @@ import type { Client } from '@temporalio/client'
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
 import type { Action } from '../activities/engine/action/action.ts'
 import type { Environment } from '../activities/engine/action/environment.ts'
-import { clusterStatusIn } from '../activities/engine/execute/cluster-status.ts'
+import { takeClusterSnapshot } from '../activities/engine/execute/cluster-status.ts'
 import { type Attempt, executeAction } from '../activities/engine/execute/execute.ts'
 import { InputError } from '../activities/common/failure.ts'
 import { monitorCluster } from '../activities/etcd/probe/monitor.ts'
 import type { Availability } from '../dsl/inventory/availability.ts'
 import { previewAction } from '../activities/engine/execute/preview.ts'
-import { leaving, withoutSecrets } from '../activities/common/redact/leaving.ts'
+import { withRedaction, withoutSecrets } from '../activities/common/redact/leaving.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
@@ -39,9 +39,9 @@ import type {
   Preview,
   PreviewRequest,
 } from '../workflows/contract/plan.ts'
-import { pastDurations } from './durations.ts'
+import { readPastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
-import { holderOf, whyUnlocked } from './holder.ts'
+import { findLockHolder, whyUnlocked } from './holder.ts'
 import { notifyChannels } from './notify.ts'
 import { preflight } from './preflight.ts'
 import { recordEvidence } from './put-on-record.ts'
@@ -83,22 +83,22 @@ export function createActivities(
     // The hash covers the loaded program, so nothing may be redacted. Programs with secrets are refused instead.
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
-    'quorate.notify': (request) => leaving(() => notify(request, options)),
-    'quorate.recovery': (key) => leaving(async () => (await options.recovery(key)) ?? null),
-    'quorate.holder': (request) => leaving(() => holderOf(options.client, request, heartbeats())),
-    'quorate.evidence': (request) => leaving(() => recordEvidence(request, options.environment)),
-    'quorate.probe': (request) => leaving(() => beside(request, options.environment)),
-    'quorate.watch': (request) => leaving(() => beside(request, options.environment)),
-    'quorate.preview': (request) => leaving(() => asInputFailure(() => preview(request, options))),
+    'quorate.notify': (request) => withRedaction(() => notify(request, options)),
+    'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
+    'quorate.holder': (request) => withRedaction(() => findLockHolder(options.client, request, heartbeats())),
+    'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
+    'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
+    'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),
+    'quorate.preview': (request) => withRedaction(() => asInputFailure(() => preview(request, options))),
     'quorate.preflight': (request) =>
-      leaving(() => withHeartbeat((signal) => preflight(request, options, signal))),
+      withRedaction(() => withHeartbeat((signal) => preflight(request, options, signal))),
     'quorate.cluster': (request) =>
-      leaving(() =>
+      withRedaction(() =>
         asInputFailure(() =>
-          clusterStatusIn(options.environment, request, Context.current().cancellationSignal),
+          takeClusterSnapshot(options.environment, request, Context.current().cancellationSignal),
         ),
       ),
-    'quorate.durations': ({ runbook }) => leaving(() => pastDurations(options.client, runbook)),
+    'quorate.durations': ({ runbook }) => withRedaction(() => readPastDurations(options.client, runbook)),
   }
 }
 
@@ -117,7 +117,7 @@ function activityFor(action: Action, { environment, client }: ActivityOptions): 
   return async (request) => {
     const attempt = attemptOf(request, client, Context.current())
     try {
-      return await leaving(() => executeAction(action, request, environment, attempt))
+      return await withRedaction(() => executeAction(action, request, environment, attempt))
     } catch (error) {
       throw afterShutdown(error)
     }
@@ -134,7 +134,7 @@ function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Contex
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     whyUnlocked: (cluster, signal) =>
       whyUnlocked(client, { cluster, run: workflowExecution?.workflowId ?? '' }, signal),
-    elsewhere: (call, signal) => runElsewhere(client, taskQueue, call, signal),
+    callExternalActivity: (call, signal) => runElsewhere(client, taskQueue, call, signal),
   }
 }
 

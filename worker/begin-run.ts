@@ -14,8 +14,8 @@ import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../w
 import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../workflows/contract/notices.ts'
 import type { Channels } from './channels.ts'
-import { pinOfPlan } from './plan-pin.ts'
-import { fleetOf } from './fleet.ts'
+import { readPlanPin } from './plan-pin.ts'
+import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning } from './put-on-record.ts'
 
@@ -51,7 +51,7 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
     ...(await withContext(loaded, request, options)),
     ...probe,
     ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
-    ...(planId !== undefined && { plan: await pinOfPlan(options.client, planId, loaded) }),
+    ...(planId !== undefined && { plan: await readPlanPin(options.client, planId, loaded) }),
   }
   return recordBeginning(isChecked ? { ...run, preflight: true } : run, request, environment)
 }
@@ -67,7 +67,7 @@ const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
 export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
   const { catalogue, environment, runbooks: directories } = options
   const inventory = await environment.inventory()
-  const { loaded, ...fleet } = await fleetOf({ input: request.input, directories, catalogue, inventory })
+  const { loaded, ...fleet } = await loadFleet({ input: request.input, directories, catalogue, inventory })
   const run = await withContext(loaded, request, options)
   return { ...fleet, loaded: await recordBeginning(run, request, environment) }
 }

@@ -10,7 +10,7 @@ import type { NoticeFormat } from './notice-formats.ts'
 import { invalidFile, readSettingsFile } from './settings-file.ts'
 
 /** A receiver of notices. They are posted to `http:` and `https:`, and appended to `file:PATH`. */
-export interface Channel {
+export interface NoticeChannel {
   readonly url: string
   readonly format: NoticeFormat
   readonly events: readonly NoticeEvent[]
@@ -20,10 +20,10 @@ export interface Channel {
   readonly key?: string | undefined
 }
 
-export type Channels = Readonly<Record<string, Channel>>
+export type Channels = Readonly<Record<string, NoticeChannel>>
 
 export const wants = (
-  { events, clusters }: Channel,
+  { events, clusters }: NoticeChannel,
   event: NoticeEvent,
   cluster: string | undefined,
 ): boolean =>
@@ -104,7 +104,7 @@ async function fromFile(file: string): Promise<Channels> {
 
 /** Fills in the defaults. Paths are relative to `directory`. */
 const completed = (channels: Written, directory: string): Channels =>
-  mapValues(channels, (written): Channel => {
+  mapValues(channels, (written): NoticeChannel => {
     const { url, format, events, clusters, key } =
       typeof written === 'string' ? channelSchema.parse({ url: written }) : written
     const pages = format === 'pagerduty'

@@ -56,13 +56,13 @@ export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError'
 }
 
-export type Environment = Readonly<Record<string, string | undefined>>
+export type WorkerVariables = Readonly<Record<string, string | undefined>>
 
 /**
  * Reads the settings of a worker from the environment. `docs/operate.md` describes all variables. The settings of
  * Temporal's own tools apply too, such as `TEMPORAL_ADDRESS` and `TEMPORAL_PROFILE`. Throws `ConfigurationError`.
  */
-export function readConfiguration(environment: Environment, directory = process.cwd()): Configuration {
+export function readConfiguration(environment: WorkerVariables, directory = process.cwd()): Configuration {
   const parsed = settings.safeParse(withoutEmpty(environment))
   if (!parsed.success)
     throw new ConfigurationError(parsed.error.issues.map(({ message }) => message).join('\n'))
@@ -152,7 +152,7 @@ function auditPlace(given: string | undefined, directory: string, state: string)
   return /^postgres(?:ql)?:\/\//.test(given) ? given : resolve(directory, given)
 }
 
-function temporalSettings(environment: Environment): TemporalSettings {
+function temporalSettings(environment: WorkerVariables): TemporalSettings {
   const { connectionOptions, namespace } = connectConfig(environment)
   const { address: given = 'localhost:7233', tls, apiKey, metadata } = connectionOptions
   const address = endpointOf(given)
@@ -169,7 +169,7 @@ function temporalSettings(environment: Environment): TemporalSettings {
   }
 }
 
-function connectConfig(environment: Environment): Connect {
+function connectConfig(environment: WorkerVariables): Connect {
   try {
     return loadClientConnectConfig({ overrideEnvVars: withoutEmpty(environment) })
   } catch (error) {
@@ -177,7 +177,7 @@ function connectConfig(environment: Environment): Connect {
   }
 }
 
-const withoutEmpty = (environment: Environment): Record<string, string> =>
+const withoutEmpty = (environment: WorkerVariables): Record<string, string> =>
   Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
       value === undefined || value === '' ? [] : [[name, value]],

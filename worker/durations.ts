@@ -8,7 +8,7 @@ import type { Durations } from '../workflows/contract/plan.ts'
  * of all its attempts, with the time in the task queue. If Temporal cannot list the runs, the result is empty, so that
  * a plan does not fail.
  */
-export async function pastDurations(client: Client, runbook: string): Promise<Durations> {
+export async function readPastDurations(client: Client, runbook: string): Promise<Durations> {
   try {
     return medians(await pastRuns(client, runbook))
   } catch {

@@ -6,7 +6,7 @@ import {
   type WorkflowHandle,
 } from '@temporalio/client'
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
-import type { ElsewhereCall } from '../activities/engine/action/action.ts'
+import type { ExternalActivityCall } from '../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../activities/common/failure.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../workflows/contract/ports.ts'
@@ -18,7 +18,7 @@ import type { ElsewhereRequest, ElsewhereWorkflow } from '../workflows/contract/
 export async function runElsewhere(
   client: Client,
   taskQueue: string,
-  { key, ...request }: ElsewhereCall,
+  { key, ...request }: ExternalActivityCall,
   signal: AbortSignal,
 ): Promise<Json> {
   const workflowId = `quorate-activity/${key}`

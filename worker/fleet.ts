@@ -20,7 +20,7 @@ export interface FleetOptions {
  * Checks the request for a fleet. It checks the inputs of the runbook for each cluster, so that the fleet changes
  * nothing if one of them is invalid. Throws `InputError` with all problems.
  */
-export async function fleetOf(
+export async function loadFleet(
   options: FleetOptions,
 ): Promise<Omit<FleetLoaded, 'loaded'> & { readonly loaded: Loaded }> {
   const request = requestIn(options.input)

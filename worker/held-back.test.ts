@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import type { NewEvent } from '../audit/record/event.ts'
 import { openSqliteStore } from '../audit/record/sqlite.ts'
 import { type MemoryRecord, memoryRecord } from '../test/support/memory-record.ts'
-import { heldBack, type HeldBackRecord } from './held-back.ts'
+import { findHeldBack, type HeldBackRecord } from './held-back.ts'
 
 let directory: string
 let store: MemoryRecord
@@ -23,7 +23,7 @@ afterEach(async () => {
 
 async function open(breakGlass?: string, retryMs = 60_000): Promise<HeldBackRecord> {
   const say = (line: string): void => void said.push(line)
-  const one = await heldBack({
+  const one = await findHeldBack({
     store,
     directory,
     say,
@@ -135,7 +135,7 @@ test('a real record takes in what was held back, twice as once', async () => {
     const text = readFileSync(join(directory, held), 'utf8')
     for (const _ of ['once', 'twice']) {
       writeFileSync(join(directory, held), text)
-      const taken = await heldBack({ store: sqlite, directory, say: () => undefined })
+      const taken = await findHeldBack({ store: sqlite, directory, say: () => undefined })
       await taken.close()
     }
     const events: string[] = []

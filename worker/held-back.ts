@@ -34,7 +34,7 @@ type Held =
  * the store works again. They follow an event `record.bypassed` with the reason. Events that an earlier worker held
  * back are written first.
  */
-export async function heldBack(options: HeldBackOptions): Promise<HeldBackRecord> {
+export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRecord> {
   const { store, directory, breakGlass, say, retryMs = 2000 } = options
   const ownFile = join(directory, `held-back.${process.pid}.jsonl`)
   const left = await leftBehind(directory)

@@ -3,7 +3,7 @@ import { type Client, WorkflowNotFoundError } from '@temporalio/client'
 import type { LockHolder, LockMemo } from '../workflows/contract/lock.ts'
 import type { HolderRequest } from '../workflows/contract/run-api.ts'
 
-export interface Waiting {
+export interface HolderWait {
   readonly signal: AbortSignal
   heartbeat(): void
 }
@@ -14,10 +14,10 @@ const pollMs = 300
  * Returns the run that holds a cluster's lock, or null. With `untilFree`, it first waits until the present holder has
  * released the lock.
  */
-export async function holderOf(
+export async function findLockHolder(
   client: Client,
   { cluster, untilFree }: HolderRequest,
-  waiting: Waiting,
+  waiting: HolderWait,
 ): Promise<LockHolder | null> {
   let lock = await openLock(client, cluster)
   const awaited = untilFree ? lock?.runId : undefined

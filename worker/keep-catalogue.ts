@@ -9,7 +9,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { cataloguePage } from '../workflows/catalogue/catalogue-page.ts'
 import { compiledOnce } from './load.ts'
-import { readRunbooks, type RunbookSource } from './runbooks.ts'
+import { readRunbooks, type RunbookOnDisk } from './runbooks.ts'
 
 export interface CatalogueOptions {
   readonly client: Client
@@ -38,7 +38,7 @@ export function keepCatalogue(options: CatalogueOptions): { close(): Promise<voi
 /** What the page is made from. `clusters` is a sentence if the inventory cannot be read. */
 interface Content {
   readonly clusters: Inventory['clusters'] | string
-  readonly sources: readonly RunbookSource[]
+  readonly sources: readonly RunbookOnDisk[]
 }
 
 async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<void> {

@@ -1,14 +1,14 @@
 import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { unescape } from 'node:querystring'
-import { passwordOf } from '../activities/etcd/client/token.ts'
+import { readPassword } from '../activities/etcd/client/token.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
 import type { Channels } from './channels.ts'
-import type { Configuration, Environment } from './configuration.ts'
+import type { Configuration, WorkerVariables } from './configuration.ts'
 
 /** Registers the secrets in the environment and the settings, so that the worker removes them from its output. */
-export function learnSettings(environment: Environment, { temporal, audit }: Configuration): void {
+export function learnSettings(environment: WorkerVariables, { temporal, audit }: Configuration): void {
   for (const [name, value = ''] of Object.entries(environment))
     if (secretName.test(name) && value.length >= leastGuessed) {
       secrets.addLines(name, value)
@@ -39,7 +39,9 @@ export async function learnInventory(inventory: Inventory): Promise<Inventory> {
   const names = new Map(files.toReversed().map(([name, file]) => [file, name]))
   await Promise.all([
     ...[...names].map(([file, name]) => learnFile(name, file).catch(() => undefined)),
-    ...Object.values(clusters).map(({ name, auth }) => auth && passwordOf(name, auth).catch(() => undefined)),
+    ...Object.values(clusters).map(
+      ({ name, auth }) => auth && readPassword(name, auth).catch(() => undefined),
+    ),
   ])
   return inventory
 }

@@ -9,7 +9,7 @@ import { messageOf } from '../dsl/util/text.ts'
 import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
 import type { Json, Program } from '../dsl/program/program.ts'
 import { runOptionsKey } from '../dsl/program/run-options.ts'
-import { readRunbooks, runbookNamed, type RunbookSource } from './runbooks.ts'
+import { readRunbooks, runbookNamed, type RunbookOnDisk } from './runbooks.ts'
 
 export interface LoadOptions {
   readonly runbook: string
@@ -53,7 +53,7 @@ interface Compiled {
 /** The runbooks that were read last, with the programs compiled from them. They rarely change between two runs. */
 let last:
   | {
-      readonly sources: readonly RunbookSource[]
+      readonly sources: readonly RunbookOnDisk[]
       readonly catalogue: Catalogue
       readonly compiled: Map<string, Compiled>
     }
@@ -62,7 +62,7 @@ let last:
 /** Throws `InputError` for an unknown or invalid runbook. */
 export function compiledOnce(
   name: string,
-  sources: readonly RunbookSource[],
+  sources: readonly RunbookOnDisk[],
   catalogue: Catalogue,
 ): Compiled {
   if (last?.catalogue !== catalogue || !isDeepStrictEqual(last.sources, sources))

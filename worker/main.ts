@@ -5,7 +5,7 @@ import { StoreError } from '../audit/record/store.ts'
 import {
   type Configuration,
   ConfigurationError,
-  type Environment,
+  type WorkerVariables,
   readConfiguration,
 } from './configuration.ts'
 import { learnSettings } from './known-secrets.ts'
@@ -17,7 +17,7 @@ import { messageOf } from '../dsl/util/text.ts'
  * Runs a worker until SIGINT or SIGTERM, and returns the exit code: 0 after a signal, 2 for invalid settings, an
  * invalid inventory or an unusable record, 4 when Temporal does not answer, and 1 for all other errors.
  */
-export async function runWorker(environment: Environment = process.env): Promise<number> {
+export async function runWorker(environment: WorkerVariables = process.env): Promise<number> {
   try {
     const configuration = readConfiguration(environment)
     learnSettings(environment, configuration)

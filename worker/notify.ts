@@ -1,11 +1,11 @@
 import { appendFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { secretValue } from '../activities/common/redact/secret-value.ts'
+import { resolveSecret } from '../activities/common/redact/secret-value.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import { reportPage, runPage, type UiNamespace } from '../dsl/pages/run-page.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { NoticeResult } from '../workflows/contract/ports.ts'
-import { type Channel, type Channels, wants } from './channels.ts'
+import { type NoticeChannel, type Channels, wants } from './channels.ts'
 import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../dsl/util/json.ts'
 import { messageOf } from '../dsl/util/text.ts'
@@ -69,8 +69,8 @@ async function send(channel: string, channels: Channels, body: NoticeBody): Prom
   return { channel, ...(reason !== undefined && { reason }) }
 }
 
-async function deliver({ url, format, key }: Channel, notice: NoticeBody): Promise<string | undefined> {
-  const body = noticeFormats[format](notice, key && (await secretValue(key, 'the key of the channel')))
+async function deliver({ url, format, key }: NoticeChannel, notice: NoticeBody): Promise<string | undefined> {
+  const body = noticeFormats[format](notice, key && (await resolveSecret(key, 'the key of the channel')))
   return url.startsWith('file:') ? append(url.slice('file:'.length), body) : postWithRetries(url, body)
 }
 

@@ -3,7 +3,7 @@ import type { RecordPort } from '../activities/engine/action/record.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import { openStore } from '../audit/record/open.ts'
 import type { Configuration } from './configuration.ts'
-import { heldBack } from './held-back.ts'
+import { findHeldBack } from './held-back.ts'
 
 export interface OpenRecord {
   /** Receives the events of activities. */
@@ -24,7 +24,7 @@ export async function openRecord(
   let open: Archive | undefined
   const archive = async (): Promise<Archive> => (open ??= await openStore(audit))
   if (breakGlass === undefined) await archive()
-  const port = await heldBack({
+  const port = await findHeldBack({
     store: {
       append: async (events) => (await archive()).append(events),
       putBlob: async (content) => (await archive()).putBlob(content),

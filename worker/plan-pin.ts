@@ -7,7 +7,7 @@ import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Loaded } from './load.ts'
 
 /** Returns the pin of the plan with this workflow ID. Throws `InputError` unless it is a plan of the same run. */
-export async function pinOfPlan(client: Client, id: string, { hash, inputs }: Loaded): Promise<PlanPin> {
+export async function readPlanPin(client: Client, id: string, { hash, inputs }: Loaded): Promise<PlanPin> {
   const refused = (why: string) =>
     new InputError(`The plan "${id}" ${why}. Make a new plan. Nothing was touched.`)
   const handle = client.workflow.getHandle<() => Promise<Plan>>(id)

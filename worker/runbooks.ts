@@ -13,7 +13,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { packageRoot } from '../activities/common/package-root.ts'
 
 /** The file of a runbook. */
-export interface RunbookSource {
+export interface RunbookOnDisk {
   /** The path, relative to the working directory if it is below it. */
   readonly file: string
   readonly text: string
@@ -21,7 +21,7 @@ export interface RunbookSource {
   readonly name: string
 }
 
-export interface RunbookFound extends RunbookSource {
+export interface RunbookFound extends RunbookOnDisk {
   readonly compiled: Checked<Program>
 }
 
@@ -29,7 +29,7 @@ export interface RunbookFound extends RunbookSource {
 export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
 
 /** Reads all runbooks in the directories, sorted by directory and name. Other YAML files are skipped. */
-export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookSource[]> {
+export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
   const files = await Promise.all([...new Set(directories)].map(runbookFilesIn))
   const sources = await Promise.all(files.flat().map(readRunbook))
   return sources.filter(({ text }) => !isSettingsFile(text))
@@ -40,10 +40,10 @@ const isSettingsFile = (text: string): boolean =>
   !/^["']?runbook["']? *:/im.test(text) && /^["']?(inventory|roles|action|kind)["']? *:/im.test(text)
 
 /** The last source of each file. Every run reads all runbooks, and they rarely change. */
-const cache = new Map<string, RunbookSource>()
+const cache = new Map<string, RunbookOnDisk>()
 
 /** Reads a runbook. Throws when the file cannot be read. */
-export async function readRunbook(path: string): Promise<RunbookSource> {
+export async function readRunbook(path: string): Promise<RunbookOnDisk> {
   // With promises, reading so many small files takes six times as long.
   const text = readTextSync(path)
   const known = cache.get(path)
@@ -65,7 +65,7 @@ export async function findRunbooks(
   return sources.map((source) => compiled(source, catalogue, library))
 }
 
-export function compiled(source: RunbookSource, catalogue: Catalogue, library: Library): RunbookFound {
+export function compiled(source: RunbookOnDisk, catalogue: Catalogue, library: Library): RunbookFound {
   return { ...source, compiled: compileRunbook({ ...source, catalogue, library }) }
 }
 
@@ -73,7 +73,7 @@ export function compiled(source: RunbookSource, catalogue: Catalogue, library: L
  * Returns the runbooks that others can call, by name. Earlier groups take precedence. A name that occurs twice in one
  * group is ambiguous and cannot be called.
  */
-export function libraryOf(...groups: readonly (readonly RunbookSource[])[]): Library {
+export function libraryOf(...groups: readonly (readonly RunbookOnDisk[])[]): Library {
   const library = new Map<string, RunbookText>()
   for (const group of groups) {
     const earlier = new Set(library.keys())
@@ -86,14 +86,14 @@ export function libraryOf(...groups: readonly (readonly RunbookSource[])[]): Lib
 }
 
 /** Returns the text of each file, for printing problems. */
-export const textsOf = (sources: readonly RunbookSource[]): ReadonlyMap<string, string> =>
+export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, string> =>
   new Map(sources.map(({ file, text }) => [file, text]))
 
 /**
  * Finds and compiles a runbook by its name. Throws `InputError` if the name is unknown or ambiguous, or the file
  * invalid.
  */
-export function runbookNamed(name: string, sources: readonly RunbookSource[], catalogue: Catalogue): Program {
+export function runbookNamed(name: string, sources: readonly RunbookOnDisk[], catalogue: Catalogue): Program {
   const [first, second] = sources.filter((source) => source.name === name)
   if (!first) throw new InputError(unknown(name, sources))
   if (second)
@@ -107,7 +107,7 @@ export function runbookNamed(name: string, sources: readonly RunbookSource[], ca
   )
 }
 
-function unknown(name: string, sources: readonly RunbookSource[]): string {
+function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
   const names = sources.map((source) => source.name)
   const hint = suggest(name, names) ?? 'This worker has no runbooks.'
   const own = hint.startsWith('Did you mean')

@@ -9,7 +9,7 @@ import { readRecovery } from '../audit/report/build.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { keepCatalogue } from './keep-catalogue.ts'
 import { createActivities } from './activities.ts'
-import { workflowBundle } from './workflow-bundle.ts'
+import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { startCollecting } from './collecting.ts'
 import type { Configuration, TemporalSettings } from './configuration.ts'
@@ -99,7 +99,7 @@ async function serve(
   })
   const client = new Client({ connection, namespace })
   const attributes = searchAttributes(connection, temporal)
-  const [advice, codePath] = await Promise.all([attributes.register(), workflowBundle()])
+  const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])
   const shared = {
     catalogue: actions,
     client,

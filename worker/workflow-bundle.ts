@@ -9,7 +9,7 @@ import { packageRoot } from '../activities/common/package-root.ts'
 export const bundleFile = (): string => join(packageRoot(), 'dist', 'workflow-bundle.js')
 
 /** Returns the file of the workflow bundle. Writes it first if it is missing or outdated. */
-export async function workflowBundle(): Promise<string> {
+export async function loadWorkflowBundle(): Promise<string> {
   const file = bundleFile()
   if (!isFresh(file))
     await promisify(execFile)(process.execPath, [join(dirname(file), 'worker', 'bundle.js')])

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { ActionError } from './failure.ts'
 
-export interface Program {
+export interface LocalCommand {
   readonly argv: readonly string[]
   readonly stdin?: string
   /** The working directory. */
@@ -10,7 +10,7 @@ export interface Program {
   readonly reads: boolean
 }
 
-export interface Ended {
+export interface ProgramResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
@@ -23,9 +23,9 @@ const longestOutput = 1_048_576
  * aborts, or the output is longer than 1 MiB, the program and all that it has started are killed.
  */
 export function runProgram(
-  { argv: [file = '', ...args], stdin = '', directory: cwd }: Program,
+  { argv: [file = '', ...args], stdin = '', directory: cwd }: LocalCommand,
   signal: AbortSignal,
-): Promise<Ended> {
+): Promise<ProgramResult> {
   const variables = ['PATH', 'HOME', 'USER', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'].flatMap((name) => {
     const value = process.env[name]
     return value === undefined ? [] : [[name, value] as const]

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { shellCommand } from '../host/ssh/quote.ts'
-import type { Command } from '../host/ssh/remote-host.ts'
+import type { RemoteCommand } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 import type { OwnCommand } from './command.ts'
@@ -45,7 +45,7 @@ const commandSchema = z.strictObject(commandInput)
 export type CommandInput = z.output<typeof commandSchema>
 
 /** Reads the secrets of a command. */
-export async function commandFrom(asked: CommandInput): Promise<OwnCommand> {
+export async function prepareCommand(asked: CommandInput): Promise<OwnCommand> {
   const { host, exitCodes = {}, returns } = asked
   return { host, exitCodes, command: await withVariables(asked), read: (text) => readReturned(returns, text) }
 }
@@ -58,7 +58,7 @@ export async function withVariables({
   stdin = '',
 }: Pick<CommandInput, 'env' | 'secrets' | 'stdin'> & {
   readonly run: string | readonly string[]
-}): Promise<Command> {
+}): Promise<RemoteCommand> {
   const argv = argvOf(run)
   const hidden = Object.entries(secrets).map(
     async ([name, source]) => [name, await requireSecret(source, `secret ${name}`)] as const,

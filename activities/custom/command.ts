@@ -4,13 +4,13 @@ import type { ActionContext } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { JobFailed } from '../host/ssh/job.ts'
-import type { Command, Exited } from '../host/ssh/remote-host.ts'
+import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
 import { redactedEnd } from '../common/redact/secrets.ts'
 
 /** A command of a user. */
 export interface OwnCommand {
   readonly host: string
-  readonly command: Command
+  readonly command: RemoteCommand
   /** The meaning of exit codes. By default 0 means `done`, and all others `failed`. */
   readonly exitCodes: Readonly<Record<string, 'done' | 'failed' | 'refused'>>
   /** Reads the output. Throws `WrongResult`. */

@@ -9,7 +9,7 @@ import { jobKey } from '../engine/action/job-key.ts'
 import { asJson } from '../common/as-json.ts'
 import { InputError, UnknownOutcomeError } from '../common/failure.ts'
 import { parsedJson } from '../common/redact/returned.ts'
-import { secretValue } from '../common/redact/secret-value.ts'
+import { resolveSecret } from '../common/redact/secret-value.ts'
 import { type OwnCommand, resultOf, runChanging, runReading } from './command.ts'
 import { withVariables } from './command-input.ts'
 
@@ -61,14 +61,14 @@ function activity(
   context: ActionContext,
 ): Promise<Json> {
   const key = jobKey(context, reads ? randomUUID() : undefined)
-  return context.elsewhere({ ...on, key, input, timeoutMs: context.timeoutMs })
+  return context.callExternalActivity({ ...on, key, input, timeoutMs: context.timeoutMs })
 }
 
 async function commandFrom({ on, run, secrets, spec }: OwnAction, inputs: Values): Promise<OwnCommand> {
   const known = await Promise.all(
     secrets.map(async (name) => {
       const reference = asText(inputs[name] ?? '')
-      return [name, await secretValue(reference, `input ${name} of ${spec.name}`)] as const
+      return [name, await resolveSecret(reference, `input ${name} of ${spec.name}`)] as const
     }),
   )
   const given = { ...inputs, ...Object.fromEntries(known) }

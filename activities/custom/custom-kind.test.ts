@@ -6,8 +6,16 @@ import { refusalsOfRecovery, refusalsOfStop, whyOfAnother } from './custom-kind.
 /** The members m1, m2, … on h1, h2, …, by whether they serve. */
 const members = (states: readonly MemberStatus['serves'][]): readonly MemberStatus[] =>
   states.map((serves, at) => ({
-    ...{ name: `m${at + 1}`, host: `h${at + 1}`, serves, healthy: serves === 'yes', why: serves },
-    ...{ reachable: true, isLeader: false, isLearner: false, version: '', lag: 0 },
+    name: `m${at + 1}`,
+    host: `h${at + 1}`,
+    serves,
+    healthy: serves === 'yes',
+    why: serves,
+    reachable: true,
+    isLeader: false,
+    isLearner: false,
+    version: '',
+    lag: 0,
   }))
 
 test.each<[readonly MemberStatus['serves'][], readonly string[]]>([
@@ -35,8 +43,12 @@ test.each<[readonly MemberStatus['serves'][], boolean]>([
 
 test('a spare of one cluster is left alone if it is a member of another of that kind', () => {
   const of = (name: string, kind: string, host: string): Cluster => ({
-    ...{ name, kind, members: { [`${name}-1`]: host } },
-    ...{ spares: ['h2', 'h3'], etcd: {}, after: noAfterSteps },
+    name,
+    kind,
+    members: { [`${name}-1`]: host },
+    spares: ['h2', 'h3'],
+    etcd: {},
+    after: noAfterSteps,
   })
   const clusters = { a: of('a', 'redis', 'h1'), b: of('b', 'redis', 'h2'), c: of('c', 'other', 'h3') }
   expect(['h1', 'h2', 'h3'].map((host) => whyOfAnother({ clusters }, clusters.a, host))).toEqual([

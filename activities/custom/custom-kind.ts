@@ -45,7 +45,7 @@ export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<stri
         }
       })
     },
-    guardTaking: async () => [],
+    guardDataCopy: async () => [],
     guardQuorumLost: (context, name) =>
       checkTwice(context, async () => {
         const seen = await membersOf(context, clusterNamed(context.inventory, name))

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
 import { runChanging, runLook, runReading } from './command.ts'
-import { commandFrom, commandInput } from './command-input.ts'
+import { prepareCommand, commandInput } from './command-input.ts'
 import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
 const longMs = 600_000
@@ -29,7 +29,7 @@ export const hostRunRead = defineAction({
   output,
   typedByStep: true,
   example: { host: 'host-1', run: ['uptime', '-p'] },
-  run: async (asked, context) => runReading(await commandFrom(asked), context),
+  run: async (asked, context) => runReading(await prepareCommand(asked), context),
 })
 
 export const hostRunChange = defineAction({
@@ -46,8 +46,8 @@ export const hostRunChange = defineAction({
   timeoutMs: longMs,
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runLook(await commandFrom({ ...asked, run }), context),
-  run: async (asked, context) => runChanging(await commandFrom(asked), context),
+    run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
+  run: async (asked, context) => runChanging(await prepareCommand(asked), context),
 })
 
 export const hostRunDisrupt = defineAction({
@@ -69,6 +69,6 @@ export const hostRunDisrupt = defineAction({
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   disrupts: ({ cluster, host }) => ({ cluster, host }),
   probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runLook(await commandFrom({ ...asked, run }), context),
-  run: async (asked, context) => runChanging(await commandFrom(asked), context),
+    run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
+  run: async (asked, context) => runChanging(await prepareCommand(asked), context),
 })

@@ -1,7 +1,7 @@
 import type { Precondition } from '../engine/action/action.ts'
 import { type Answer, allOf, no, yes } from '../common/answer.ts'
 import { ActionError, attempt, InputError, RefusedError } from '../common/failure.ts'
-import { type Returns, whyNoType } from '../common/redact/returned.ts'
+import { type ReturnsInput, whyNoType } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 
 /** The preconditions of users' own commands and requests. */
@@ -29,7 +29,7 @@ export const headerSecretsReadable: Precondition<{ readonly secretHeaders?: Refe
   check: ({ secretHeaders }) => canRead(secretHeaders, 'header'),
 }
 
-export const returnsValid: Precondition<{ readonly returns: Returns }> = {
+export const returnsValid: Precondition<{ readonly returns: ReturnsInput }> = {
   name: 'returns-valid',
   requires: '`returns` is a valid type.',
   inputs: ['returns'],

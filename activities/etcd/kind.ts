@@ -1,17 +1,17 @@
 import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { ClusterKind } from '../engine/action/kind.ts'
-import { guardDisruption, guardTaking } from './guard/guard.ts'
+import { guardDisruption, guardDataCopy } from './guard/guard.ts'
 import { guardQuorumLost } from './guard/quorum-lost.ts'
-import { snapshotOf } from './inspect/fingerprint.ts'
+import { readClusterSnapshot } from './inspect/fingerprint.ts'
 import { inspectCluster } from './inspect/inspect.ts'
 import type { Inspection } from './inspect/inspection.ts'
 
 /** The built-in kind of cluster. */
 export const etcdKind: ClusterKind = {
   guardDisruption,
-  guardTaking,
+  guardDataCopy,
   guardQuorumLost,
-  snapshot: snapshotOf,
+  snapshot: readClusterSnapshot,
   async members(context, cluster) {
     const etcd = context.cluster(cluster.name)
     const asked = { hash: false, signal: context.signal }

@@ -4,7 +4,7 @@ import type { EtcdPool } from './client/pool.ts'
 import { previewCluster } from './client/preview.ts'
 import { changeObserver } from './client/record-changes.ts'
 import { etcdKind } from './kind.ts'
-import { bringingPrograms } from './upgrade/pod-programs.ts'
+import { withEtcdBinaries } from './upgrade/pod-programs.ts'
 
 /** Plugs etcd into the engine. */
 export const etcdSystem = (pool: EtcdPool): BuiltInSystem => ({
@@ -16,5 +16,5 @@ export const etcdSystem = (pool: EtcdPool): BuiltInSystem => ({
   previewClients: (inventory, record) => ({
     cluster: (name) => previewCluster(pool.cluster(etcdClusterNamed(inventory, name)), record),
   }),
-  prepareCommands: bringingPrograms,
+  prepareCommands: withEtcdBinaries,
 })

@@ -4,15 +4,23 @@ import { blankHost, type HostOfControlPlane, judgeControlPlane } from './judge.t
 
 const host = (name: string, given: Partial<HostOfControlPlane> = {}): HostOfControlPlane => ({
   ...blankHost(name),
-  ...{ reachable: true, kubelet: true, curl: true, runs: [...components], ready: true },
+  reachable: true,
+  kubelet: true,
+  curl: true,
+  runs: [...components],
+  ready: true,
   ...given,
 })
 const [server, manager]: readonly Component[] = components
 
 test('a control plane that works is complete', () => {
   expect(judgeControlPlane([host('h1'), host('h4', { runs: [], ready: false })])).toMatchObject({
-    ...{ planes: ['h1'], kubelets: ['h1', 'h4'], obstacles: [], problems: [] },
-    ...{ apiServersReady: true, complete: true },
+    planes: ['h1'],
+    kubelets: ['h1', 'h4'],
+    obstacles: [],
+    problems: [],
+    apiServersReady: true,
+    complete: true,
   })
 })
 

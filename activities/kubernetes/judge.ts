@@ -36,9 +36,16 @@ export type HostOfControlPlane = z.output<typeof hostOfControlPlane>
 /** Returns a host about which nothing is known. */
 export const blankHost = (host: string): HostOfControlPlane => ({
   host,
-  ...{ reachable: false, why: '', kubelet: false, curl: false },
-  ...{ runs: [], waits: [], stopped: [], unmanaged: [] },
-  ...{ ready: false, notReady: '' },
+  reachable: false,
+  why: '',
+  kubelet: false,
+  curl: false,
+  runs: [],
+  waits: [],
+  stopped: [],
+  unmanaged: [],
+  ready: false,
+  notReady: '',
 })
 
 /** Judges a control plane by its hosts. Pure. */

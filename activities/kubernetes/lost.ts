@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { etcdctlAccess, loginReadable } from '../etcd/backup/etcdctl-access.ts'
+import { prepareEtcdctl, loginReadable } from '../etcd/backup/etcdctl-access.ts'
 import { lineOf } from '../etcd/backup/snapshot-script.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
-import { dataOn } from '../etcd/data/actions.ts'
+import { findData } from '../etcd/data/preconditions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { compareLogEnds, logEnd, type LogEnd } from '../etcd/host/data-directories.ts'
 import { logApart } from '../host/files/names.ts'
-import { scratchOn } from '../host/files/places.ts'
+import { findScratch } from '../host/files/places.ts'
 import { copyFunction } from '../etcd/restore/survivor.ts'
 import { runThrowaway } from '../etcd/restore/throwaway.ts'
 import {
@@ -52,7 +52,11 @@ export const kubernetesLost = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const { newest, unread } = await newestAside(context, cluster)
     const notKnown = (from: string, why: string) => ({
-      ...{ objects: [], more: 0, revived: [], moreRevived: 0, from },
+      objects: [],
+      more: 0,
+      revived: [],
+      moreRevived: 0,
+      from,
       why: `The lost and the revived objects are not known. ${why}`,
     })
     if (newest === undefined)
@@ -111,7 +115,7 @@ async function asideOn(
   cluster: Cluster,
   host: string,
 ): Promise<readonly ({ readonly value: Aside } | { readonly why: string })[]> {
-  const data = await attempt(() => dataOn({ cluster: cluster.name, host }, context))
+  const data = await attempt(() => findData({ cluster: cluster.name, host }, context))
   if ('why' in data) return [data]
   const { dirs, aside } = data.value
   return Promise.all(
@@ -130,10 +134,10 @@ async function laterKeys(
   revision: number,
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)
-  const copy = await scratchOn(context.host(host), layout, 'lost', context.run)
+  const copy = await findScratch(context.host(host), layout, 'lost', context.run)
   const apart = logApart(layout) === undefined ? '' : log
   const words = [path, copy, memberOn(cluster, host) ?? host, apart, String(revision)]
-  const { flags, login } = await etcdctlAccess(context.host(host), cluster, layout)
+  const { flags, login } = await prepareEtcdctl(context.host(host), cluster, layout)
   const endpoints = Object.values(cluster.members).map((on) => clientUrl(layoutOn(cluster, on)))
   return runThrowaway(context, {
     host: context.host(host),

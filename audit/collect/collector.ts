@@ -3,7 +3,7 @@ import { withoutHelpers } from '../../dsl/pages/run-page.ts'
 import { messageOf } from '../record/failure.ts'
 import type { Store } from '../record/store.ts'
 import { collectRun, type Redactor } from './collect-run.ts'
-import { keyOf } from './fetch-run.ts'
+import { fetchRunKey } from './fetch-run.ts'
 import { createListWindow } from './list-window.ts'
 
 export interface CollectorOptions {
@@ -84,7 +84,7 @@ async function collect(
   workflow: string,
   runId: string,
 ): Promise<{ readonly run: string; readonly isNew: boolean }> {
-  const run = await keyOf(client, namespace, workflow, runId)
+  const run = await fetchRunKey(client, namespace, workflow, runId)
   const isNew = !(await isSealed(store, run))
   if (isNew) await collectRun(client, store, workflow, runId, clean)
   await seal(run)

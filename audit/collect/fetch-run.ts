@@ -37,7 +37,7 @@ export async function fetchRun(client: Client, workflow: string, lastRunId: stri
 }
 
 /** Returns the key of the run that an execution belongs to, from the first event of its history. */
-export async function keyOf(
+export async function fetchRunKey(
   client: Client,
   namespace: string,
   workflowId: string,

@@ -2,7 +2,7 @@ import type { Client } from '@temporalio/client'
 import { durationText } from '../../dsl/util/duration.ts'
 import type { Store } from '../record/store.ts'
 import { endedRuns, isSealed } from './collector.ts'
-import { keyOf } from './fetch-run.ts'
+import { fetchRunKey } from './fetch-run.ts'
 
 export interface RetentionOptions {
   readonly client: Client
@@ -33,7 +33,7 @@ export async function checkRetention(options: RetentionOptions): Promise<Retenti
   let endangered = 0
   let first: RetentionSight['first']
   for await (const { workflowId, runId, closeTime } of client.workflow.list({ query })) {
-    if (await isSealed(store, await keyOf(client, namespace, workflowId, runId))) continue
+    if (await isSealed(store, await fetchRunKey(client, namespace, workflowId, runId))) continue
     endangered++
     const forgottenMs = (closeTime?.getTime() ?? 0) + retentionMs
     if (first === undefined || forgottenMs < first.forgottenMs) first = { workflow: workflowId, forgottenMs }

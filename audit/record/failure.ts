@@ -17,10 +17,10 @@ export function codeOf(error: unknown): string {
 }
 
 /** Advice by the beginning of an error's code. */
-export type Advice = readonly (readonly [start: string, text: string])[]
+export type AdviceByCode = readonly (readonly [start: string, text: string])[]
 
 /** Turns the error of a database into a `StoreError` with advice. `name` is the record's name in messages. */
-export function storeError(name: string, error: unknown, advice: Advice): StoreError {
+export function storeError(name: string, error: unknown, advice: AdviceByCode): StoreError {
   if (error instanceof StoreError) return error
   const code = codeOf(error)
   const [, more = ''] = advice.find(([start]) => code.startsWith(start)) ?? []

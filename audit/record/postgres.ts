@@ -1,7 +1,7 @@
 import pg from 'pg'
 import type { Archive } from './archive.ts'
 import { sha256 } from './chain.ts'
-import { type Advice, capitalized, messageOf, storeError } from './failure.ts'
+import { type AdviceByCode, capitalized, messageOf, storeError } from './failure.ts'
 import { schema, schemaComment, schemaName } from './postgres-schema.ts'
 import { isPooled, settingsOfConnection, settingsOfTransaction, STATEMENT_MS } from './postgres-settings.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
@@ -206,7 +206,7 @@ function numbered(sql: string): string {
 }
 
 /** For SQLSTATE and the codes of Node. */
-const advice: Advice = [
+const advice: AdviceByCode = [
   ['42501', 'Its role may only read and insert. Connect as the owner of the tables for anything else.'],
   ['25006', 'It was opened read-only.'],
   ['28', 'Check the user and password in its URL, and pg_hba.conf on the server.'],

@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DatabaseSync, enhance, type StatementSyncInstance } from '@photostructure/sqlite'
 import type { Archive } from './archive.ts'
-import { type Advice, capitalized, codeOf, storeError } from './failure.ts'
+import { type AdviceByCode, capitalized, codeOf, storeError } from './failure.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
 import { applicationId, schema, schemaVersion } from './sqlite-schema.ts'
@@ -158,7 +158,7 @@ function translated<Result>(name: string, work: () => Result): Result {
 }
 
 /** For the codes of SQLite and Node. */
-const advice: Advice = [
+const advice: AdviceByCode = [
   [
     'SQLITE_BUSY',
     `Another process has held it for ${BUSY_MS / 1000} s: find that process (fuser FILE), then retry.`,

@@ -130,12 +130,12 @@ export interface Verification {
   /** The number of checkpoints that were compared with anchors. */
   readonly anchored: number
   /** Errors in the record, in its order. Empty when `ok`. */
-  readonly wrong: readonly Finding[]
+  readonly wrong: readonly VerificationFinding[]
   /** Remarks that are not errors, such as a run without a seal or an unknown key. */
-  readonly notes: readonly Finding[]
+  readonly notes: readonly VerificationFinding[]
 }
 
-export interface Finding {
+export interface VerificationFinding {
   readonly run?: string
   readonly workflow?: string | undefined
   /** The number of the event. */

@@ -3,7 +3,7 @@ import { lossWording, type Recovery, wordingText } from '../../dsl/inventory/rec
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, RunBegan, RunEnded } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'
-import type { Answer, StepReport } from './model.ts'
+import type { RunSummaryFacts, StepReport } from './model.ts'
 
 /** The facts about the run as a whole. The report builder fills them in, event by event. */
 export interface RunFacts {
@@ -23,7 +23,7 @@ export function answerOf(
   steps: readonly StepReport[],
   availability: Availability | undefined,
   recovery: Recovery | undefined,
-): Answer {
+): RunSummaryFacts {
   return {
     run,
     workflow,

@@ -2,19 +2,19 @@ import { type ClusterModel, differencesOf, type MemberDifference } from '../../d
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
-import type { ClusterChange, ClusterState, MarginPoint, MemberState } from './model.ts'
+import type { ClusterChange, ObservedCluster, MarginPoint, MemberState } from './model.ts'
 import { lostSurveyIn, surveyedMembers } from './survey.ts'
 import { counted, moment } from './times.ts'
 
-type Seen = Pick<ClusterState, 'atMs' | 'step'>
+type Seen = Pick<ObservedCluster, 'atMs' | 'step'>
 
 /** Follows the cluster's state through the outputs of actions: of surveys, and those in the form of `etcd.inspect`. */
 export function clusterCollector() {
   const margin: MarginPoint[] = []
-  let before: ClusterState | undefined
-  let after: ClusterState | undefined
+  let before: ObservedCluster | undefined
+  let after: ObservedCluster | undefined
   let [changesBefore, changesAfter] = [0, 0]
-  const see = (state: ClusterState): void => {
+  const see = (state: ObservedCluster): void => {
     if (before === undefined) changesBefore = changesAfter
     before ??= state
     after = state
@@ -89,7 +89,7 @@ export const hasNewId = ({ before, after }: ClusterChange): boolean =>
   before.clusterId !== undefined && after.clusterId !== undefined && before.clusterId !== after.clusterId
 
 /** The differences in the form that plans use, plus a change of the leader. */
-function changesOf(before: ClusterState, after: ClusterState): readonly MemberDifference[] {
+function changesOf(before: ObservedCluster, after: ObservedCluster): readonly MemberDifference[] {
   const [was, is] = [leaderOf(before), leaderOf(after)]
   const led: readonly MemberDifference[] =
     was === is || is === ''
@@ -98,10 +98,10 @@ function changesOf(before: ClusterState, after: ClusterState): readonly MemberDi
   return [...differencesOf(modelOf(before, after), modelOf(after, before)), ...led]
 }
 
-const leaderOf = ({ members }: ClusterState): string => members.find(({ leads }) => leads)?.name ?? ''
+const leaderOf = ({ members }: ObservedCluster): string => members.find(({ leads }) => leads)?.name ?? ''
 
 /** A member that did not answer is not known to be down, so it takes the `other` state and shows no difference. */
-function modelOf(state: ClusterState, other: ClusterState): ClusterModel {
+function modelOf(state: ObservedCluster, other: ObservedCluster): ClusterModel {
   return {
     leader: leaderOf(state),
     members: state.members.map(({ name, host, learner, serves, unknown, version }) => {

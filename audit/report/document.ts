@@ -1,4 +1,4 @@
-import { type Content, html, type Markup, textOf } from './markup.ts'
+import { type Content, html, type Markup, markupText } from './markup.ts'
 import { style, styleHash } from './style.ts'
 
 /** The content security policy: only our own style sheet. No scripts, images, fonts or frames; `more` may allow forms. */
@@ -12,7 +12,7 @@ export function documentOf(title: string, policy: string, body: Content): string
     <meta name="viewport" content="width=device-width, initial-scale=1" />
     <meta name="referrer" content="no-referrer" />
     <title>${title}</title>`
-  return `<!doctype html>\n<html lang="en">\n<head>\n${textOf(head)}\n<style>${style}</style>\n</head>\n<body>\n${textOf(html`${body}`)}\n</body>\n</html>\n`
+  return `<!doctype html>\n<html lang="en">\n<head>\n${markupText(head)}\n<style>${style}</style>\n</head>\n<body>\n${markupText(html`${body}`)}\n</body>\n</html>\n`
 }
 
 /** A section with a heading. Screen readers use the heading as its name. */

@@ -5,7 +5,7 @@ import { hostileRun, hostileTexts, mark } from '../../test/support/samples/hosti
 import { htmlReport } from './html.ts'
 import { jsonReport } from './json.ts'
 import { markdownReport } from './markdown.ts'
-import { html, textOf } from './markup.ts'
+import { html, markupText } from './markup.ts'
 import type { Report } from './model.ts'
 import { oneLine, shortened, visible } from './visible.ts'
 
@@ -89,7 +89,7 @@ test.each(hostileTexts.map((text) => [JSON.stringify(text.slice(0, 40)), text]))
   (_, text) => {
     expect(visible(text)).not.toMatch(/(?![\n\t])[\p{Cc}\p{Cf}\p{Cs}]/u)
     expect(oneLine(text)).not.toMatch(/[\n\t\r]/)
-    expect(textOf(html`<i title="${text}">${text}</i>`)).toMatch(/^<i title="[^"<>]*">[^<>]*<\/i>$/s)
+    expect(markupText(html`<i title="${text}">${text}</i>`)).toMatch(/^<i title="[^"<>]*">[^<>]*<\/i>$/s)
     expect(shortened(text, 1)).not.toMatch(/[\u{d800}-\u{dbff}] …/u)
   },
 )
@@ -102,5 +102,5 @@ test('control characters appear as their code', () => {
 test('a value of the wrong type is not markup', () => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- as a changed record could have it
   const strange = [null, true, [false, 1]] as unknown as string
-  expect(textOf(html`<p>${strange}</p>`)).toBe('<p>nulltrue1</p>')
+  expect(markupText(html`<p>${strange}</p>`)).toBe('<p>nulltrue1</p>')
 })

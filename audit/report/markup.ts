@@ -20,7 +20,7 @@ export function html(parts: TemplateStringsArray, ...values: readonly Content[])
   return { [written]: text }
 }
 
-export const textOf = (markup: Markup): string => markup[written]
+export const markupText = (markup: Markup): string => markup[written]
 
 function render(value: Content): string {
   if (value === undefined || value === false) return ''

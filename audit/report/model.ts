@@ -11,7 +11,7 @@ import type { Verification } from '../record/store.ts'
  */
 export interface Report {
   readonly v: 1
-  readonly answer: Answer
+  readonly answer: RunSummaryFacts
   /** Set if the run found the quorum lost. */
   readonly recovery?: Recovery | undefined
   /** Failed attempts in their order, but the failure that ended the run comes first. */
@@ -36,7 +36,7 @@ export interface Report {
   readonly verification?: Verification | undefined
 }
 
-export interface Answer extends Partial<RunBegan> {
+export interface RunSummaryFacts extends Partial<RunBegan> {
   /** The run's key. */
   readonly run: string
   readonly workflow: string
@@ -208,7 +208,7 @@ export interface MemberState {
   readonly why: string
 }
 
-export interface ClusterState {
+export interface ObservedCluster {
   readonly atMs: number
   readonly step: string
   readonly clusterId?: string
@@ -217,8 +217,8 @@ export interface ClusterState {
 
 /** The first and the last look at the cluster. */
 export interface ClusterChange {
-  readonly before: ClusterState
-  readonly after: ClusterState
+  readonly before: ObservedCluster
+  readonly after: ObservedCluster
   readonly differences: readonly MemberDifference[]
   /** The numbers of changes to the members before the first look, and after the last. */
   readonly changesBefore: number

@@ -49,13 +49,11 @@ describe('the report on a replaced member', () => {
 
   test('names the request, the person and the outcome', () => {
     expect(report.answer).toMatchObject({
-      ...{
-        runbook: 'etcd-replace-member',
-        by: 'ada@ops-1',
-        cluster: 'demo',
-        outcome: 'done',
-        cancelAsked: false,
-      },
+      runbook: 'etcd-replace-member',
+      by: 'ada@ops-1',
+      cluster: 'demo',
+      outcome: 'done',
+      cancelAsked: false,
       lost: [],
       availability: { writes: { longestGapMs: 1340, longestGapDuring: 'swap/remove' } },
     })
@@ -177,8 +175,12 @@ describe('losses', () => {
         startedMs: 0,
         endedMs: 1,
         outputs: {
-          ...{ lost: 'the last 4 s', lostRevisions: 12, lostAfterRevision: 0, lostObjects: [] },
-          ...{ lossless: 'x', lostest: 1 },
+          lost: 'the last 4 s',
+          lostRevisions: 12,
+          lostAfterRevision: 0,
+          lostObjects: [],
+          lossless: 'x',
+          lostest: 1,
         },
       },
     )
@@ -221,14 +223,12 @@ describe('incomplete events', () => {
         'command.failed',
         { step: 'one', action: 'a', host: 'h1' },
         {
-          ...{
-            kind: 'exec',
-            argv: ['true'],
-            ms: 5,
-            stdout: printedNothing,
-            stderr: printedNothing,
-            error: 'no link',
-          },
+          kind: 'exec',
+          argv: ['true'],
+          ms: 5,
+          stdout: printedNothing,
+          stderr: printedNothing,
+          error: 'no link',
         },
       )
     })
@@ -377,10 +377,8 @@ describe('events as workers write them', () => {
       story.tell('action.done', at, { output: {}, ms: 21, polls: 2 })
     }
     return story.events.map((event, seq) => ({
-      ...{
-        ...event,
-        id: idOf(seq < 4 ? '7' : '9', seq < 4 ? (seq < 2 ? 2 : 1) : seq < 6 ? 2 : 1, event.name),
-      },
+      ...event,
+      id: idOf(seq < 4 ? '7' : '9', seq < 4 ? (seq < 2 ? 2 : 1) : seq < 6 ? 2 : 1, event.name),
       ...(event.name.startsWith('action.') ? { summary: 'h1: look' } : {}),
     }))
   }

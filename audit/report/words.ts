@@ -1,7 +1,7 @@
 import type { RunOutcome } from '../record/event.ts'
 import type { RunRow, Verification } from '../record/store.ts'
 import { type Markup, html } from './markup.ts'
-import type { Answer, Call, Report, TryStatus } from './model.ts'
+import type { RunSummaryFacts, Call, Report, TryStatus } from './model.ts'
 import { counted, lasted, moment } from './times.ts'
 
 /** A state in words. The sign and the colour only support the word. */
@@ -55,7 +55,7 @@ export const badge = ({ sign, word, tone }: Label): Markup =>
 export const callLabel = ({ status }: Call, succeeded: boolean): Label =>
   succeeded && status === 'failed' ? { sign: '·', word: 'negative answer', tone: '' } : statuses[status]
 
-export function gapText({ availability }: Answer): string {
+export function gapText({ availability }: RunSummaryFacts): string {
   if (availability === undefined) return 'not measured'
   const { writes, stopped } = availability
   if (writes.firstMs === undefined)

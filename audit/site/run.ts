@@ -61,7 +61,7 @@ export const noSuchRun = (run: string): SiteResponse =>
 export async function reportFile(
   { store, verify }: RunPages,
   run: string,
-  kind: FileKind,
+  kind: ReportFileKind,
 ): Promise<SiteResponse> {
   const limits = kind === 'json' ? everything : readable
   const report = await readReport(store, run, { verification: await verify(run), limits })
@@ -70,14 +70,14 @@ export async function reportFile(
   return { type, body: write(report, Date.now()), saveAs: `${report.answer.workflow}.${kind}` }
 }
 
-export type FileKind = 'html' | 'md' | 'json'
+export type ReportFileKind = 'html' | 'md' | 'json'
 
 interface FileFormat {
   readonly type: string
   readonly write: (report: Report, writtenMs: number) => string
 }
 
-const files: Readonly<Record<FileKind, FileFormat>> = {
+const files: Readonly<Record<ReportFileKind, FileFormat>> = {
   html: { type: 'text/html; charset=utf-8', write: htmlReport },
   md: { type: 'text/markdown; charset=utf-8', write: markdownReport },
   json: { type: 'application/json; charset=utf-8', write: jsonReport },

@@ -237,10 +237,8 @@ describe('a run', () => {
     expect(await textOf('/runs/run-a/events')).toContain(`Events 1 to ${replacedMember().length}`)
     expect(await textOf('/runs/run-a/events?after=50')).toContain('Events 51 to')
     expect((await get(`/blobs/${digest}`)).headers).toMatchObject({
-      ...{
-        'content-type': 'application/octet-stream',
-        'content-disposition': expect.stringContaining('attachment'),
-      },
+      'content-type': 'application/octet-stream',
+      'content-disposition': expect.stringContaining('attachment'),
     })
     expect((await get('/blobs/..%2f..%2fetc')).status).toBe(404)
   })

@@ -54,8 +54,17 @@ async function toSocket(path: string, line: string): Promise<void> {
   await promisify(execFile)(
     'logger',
     [
-      ...['--socket', path, '--socket-errors=on', '--size', '8192'],
-      ...['--priority', 'auth.notice', '--tag', 'quorate', '--', line],
+      '--socket',
+      path,
+      '--socket-errors=on',
+      '--size',
+      '8192',
+      '--priority',
+      'auth.notice',
+      '--tag',
+      'quorate',
+      '--',
+      line,
     ],
     { timeout: 10_000 },
   )

@@ -58,7 +58,7 @@ async function addCheckpoint(
   return made
 }
 
-export interface Removal extends Justification {
+export interface RecordRemoval extends Justification {
   /** All runs that ended longer ago than this, or the runs with these keys. */
   readonly what: { readonly olderThanMs: number } | { readonly runs: readonly string[] }
   /** Removes nothing and returns what would be removed. */
@@ -75,7 +75,7 @@ export interface Removed {
  * Removes whole runs from the record, each with a signed checkpoint. Keeps runs that are held or have not ended. Throws
  * `StoreError`; the runs removed before the error stay removed.
  */
-export async function removeRuns(archive: Archive, key: SealKey, removal: Removal): Promise<Removed> {
+export async function removeRuns(archive: Archive, key: SealKey, removal: RecordRemoval): Promise<Removed> {
   const { reason, by, dryRun } = removal
   const removed: RunRow[] = []
   const kept: Removed['kept'][number][] = []
@@ -107,7 +107,7 @@ function reasonToKeep({ ended, hold }: RunRow): string | undefined {
 
 type Candidate = RunRow | { readonly run: string; readonly why: string }
 
-async function candidates(archive: Archive, what: Removal['what']): Promise<readonly Candidate[]> {
+async function candidates(archive: Archive, what: RecordRemoval['what']): Promise<readonly Candidate[]> {
   if ('runs' in what)
     return Promise.all(
       [...new Set(what.runs)].map(async (run) => {

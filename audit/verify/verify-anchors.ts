@@ -1,5 +1,5 @@
 import type { Anchor } from './anchor-line.ts'
-import type { Finding } from '../record/store.ts'
+import type { VerificationFinding } from '../record/store.ts'
 import type { KnownCheckpoint } from './verify-checkpoints.ts'
 
 /**
@@ -10,7 +10,7 @@ export function checkAnchors(
   known: readonly KnownCheckpoint[],
   anchors: readonly Anchor[],
   only: string | undefined,
-  { wrong, notes }: { readonly wrong: Finding[]; readonly notes: Finding[] },
+  { wrong, notes }: { readonly wrong: VerificationFinding[]; readonly notes: VerificationFinding[] },
 ): number {
   const byNumber = new Map(known.map((one) => [one.checkpoint.n, one]))
   const relevant = anchors

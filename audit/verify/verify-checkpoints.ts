@@ -2,7 +2,12 @@ import { createPublicKey, type KeyObject, verify as verifySignature } from 'node
 import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import type { Row } from '../record/sql.ts'
-import { type Checkpoint, checkpointKinds, type Finding, type StoredCheckpoint } from '../record/store.ts'
+import {
+  type Checkpoint,
+  checkpointKinds,
+  type VerificationFinding,
+  type StoredCheckpoint,
+} from '../record/store.ts'
 
 /** A checkpoint with a valid hash and signature. */
 export interface KnownCheckpoint {
@@ -25,7 +30,7 @@ export function checkpointRow({
  * Returns a function that takes one checkpoint after the other, oldest first. It returns the checkpoint, or what is wrong
  * with it. With `whole`, no checkpoint may be missing. A bundle has only those of its run.
  */
-export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheckpoint | Finding {
+export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheckpoint | VerificationFinding {
   const keys = new Map<string, PublicKey | undefined>()
   let before: { readonly n: number; readonly hash?: string } = { n: 0, hash: noHash }
   return (row) => {
@@ -38,7 +43,7 @@ export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheck
     const { n, prev, run, workflow } = checkpoint
     const expected = before
     before = { n, hash }
-    const wrong = (message: string): Finding => ({ checkpoint: n, run, workflow, message })
+    const wrong = (message: string): VerificationFinding => ({ checkpoint: n, run, workflow, message })
     if (whole && n !== expected.n + 1)
       return {
         checkpoint: expected.n + 1,

@@ -3,7 +3,7 @@ import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { blobsOf, columnsOf } from '../record/columns.ts'
 import { type AuditEvent, eventNames } from '../record/event.ts'
 import type { Row } from '../record/sql.ts'
-import type { Checkpoint, Finding } from '../record/store.ts'
+import type { Checkpoint, VerificationFinding } from '../record/store.ts'
 import { short } from './verify-checkpoints.ts'
 
 /** The result of reading a run up to its last event, or up to the first error. */
@@ -13,7 +13,7 @@ export interface RunCheck {
   readonly workflow?: string | undefined
   /** The run has an event `run.ended`. */
   readonly ended: boolean
-  readonly wrong?: Finding | undefined
+  readonly wrong?: VerificationFinding | undefined
 }
 
 /** Tells for each blob in the record whether it matches its digest. */
@@ -121,7 +121,7 @@ async function checkEnd(
   events: number,
   checkpoints: readonly Checkpoint[],
   used: ReadonlySet<string>,
-): Promise<Omit<Finding, 'run'> | undefined> {
+): Promise<Omit<VerificationFinding, 'run'> | undefined> {
   const removed = checkpoints.find(({ kind }) => kind === 'removed')
   if (removed !== undefined)
     return events === 0

@@ -3,7 +3,7 @@ import type { RawRecord } from '../record/archive.ts'
 import { sha256 } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import { unpacked } from '../record/sql-store.ts'
-import { activeHold, type Checkpoint, type Finding, type Verification } from '../record/store.ts'
+import { activeHold, type Checkpoint, type VerificationFinding, type Verification } from '../record/store.ts'
 import { checkAnchors } from './verify-anchors.ts'
 import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoints.ts'
 import { type BlobChecks, checkRun, type RunCheck } from './verify-run.ts'
@@ -30,8 +30,8 @@ export async function verify(record: RawRecord, options: VerifyOptions = {}): Pr
 }
 
 async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promise<Verification> {
-  const wrong: Finding[] = []
-  const notes: Finding[] = []
+  const wrong: VerificationFinding[] = []
+  const notes: VerificationFinding[] = []
   const known = await readCheckpoints(record, wrong)
   const signers = checkSigners(known, options.trusted, wrong, notes)
   const anchored = checkAnchors(known, options.anchors ?? [], record.run, { wrong, notes })
@@ -55,7 +55,7 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
 }
 
 /** Returns the valid checkpoints and reports the others. */
-async function readCheckpoints(record: RawRecord, wrong: Finding[]): Promise<KnownCheckpoint[]> {
+async function readCheckpoints(record: RawRecord, wrong: VerificationFinding[]): Promise<KnownCheckpoint[]> {
   const readNext = createCheckpointReader(record.run === undefined)
   const known: KnownCheckpoint[] = []
   for await (const row of record.checkpointRows()) {
@@ -69,8 +69,8 @@ async function readCheckpoints(record: RawRecord, wrong: Finding[]): Promise<Kno
 function checkSigners(
   known: readonly KnownCheckpoint[],
   trusted: readonly string[] | undefined,
-  wrong: Finding[],
-  notes: Finding[],
+  wrong: VerificationFinding[],
+  notes: VerificationFinding[],
 ): Verification['signers'] {
   const accepted = new Set(trusted?.map((key) => fingerprint(key)))
   const first = new Map<string, KnownCheckpoint>()
@@ -94,7 +94,7 @@ function checkSigners(
   return [...first.keys()].map((key) => ({ fingerprint: key, trusted: accepted.has(key) }))
 }
 
-function removedWhileHeld(checkpoints: readonly Checkpoint[]): Finding[] {
+function removedWhileHeld(checkpoints: readonly Checkpoint[]): VerificationFinding[] {
   return checkpoints.flatMap(({ kind, n, run, workflow }, index) => {
     const hold = kind === 'removed' ? activeHold(checkpoints.slice(0, index)) : undefined
     if (hold === undefined) return []
@@ -119,7 +119,7 @@ function notesOn(
   run: string,
   { events, ended, workflow }: RunCheck,
   checkpoints: readonly Checkpoint[],
-): Finding[] {
+): VerificationFinding[] {
   const removed = checkpoints.find(({ kind }) => kind === 'removed')
   if (removed !== undefined) {
     const { workflow, n, at, by = 'an unknown person', reason = 'no reason given' } = removed

@@ -5,7 +5,7 @@ import { messageOf } from '../../dsl/util/text.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
 import type { Follower } from './follow.ts'
 import type { GatewayParts } from './gateway-parts.ts'
-import { accountsThatDecide } from './mentions.ts'
+import { findDeciders } from './mentions.ts'
 
 const LOOK_EVERY_MS = 2_000
 
@@ -70,12 +70,7 @@ async function announce(
     const status = await messenger.post(key, { room }, message, 'news')
     return follower.follow({ run: run.id, status, place: { room, thread: status } }, message)
   }
-  await messenger.post(
-    key,
-    { room },
-    endMessage(run, auditUrl, await accountsThatDecide(gateway, run)),
-    'news',
-  )
+  await messenger.post(key, { room }, endMessage(run, auditUrl, await findDeciders(gateway, run)), 'news')
   follower.shown(run)
 }
 

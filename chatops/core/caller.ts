@@ -3,12 +3,12 @@ import type { ChatAbility } from '../../dsl/policy/chat-grant.ts'
 import { whyNotInChat } from '../../dsl/policy/chat-policy.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type Message, plainMessage } from '../message/message.ts'
-import { type ChatEvent, textOf } from './platform.ts'
+import { type ChatEvent, eventText } from './platform.ts'
 import { putRefusalOnRecord } from './refusal-record.ts'
 
 /** An enrolled person and the event they sent. */
 export interface Caller {
-  readonly heard: ChatEvent
+  readonly event: ChatEvent
   /** The platform and the id of the account there: `matrix:@ada:example.org`. */
   readonly account: string
   readonly operator: string
@@ -29,31 +29,31 @@ export const reply = (
   messenger.post(`${id}/${name}`, place, typeof message === 'string' ? plainMessage(message) : message)
 
 /** Records a refused event and answers with the reason. */
-export async function refuse(gateway: Gateway, heard: ChatEvent, why: string): Promise<void> {
-  recordRefusal(gateway, heard, why)
+export async function refuse(gateway: Gateway, event: ChatEvent, why: string): Promise<void> {
+  recordRefusal(gateway, event, why)
   gateway.metrics.refused()
-  const account = accountOf(gateway, heard)
+  const account = accountOf(gateway, event)
   const operator = gateway.store.people.operatorOf(account)
-  const recorded = putRefusalOnRecord(gateway, heard, { by: operator ?? account, identity: account, why })
+  const recorded = putRefusalOnRecord(gateway, event, { by: operator ?? account, identity: account, why })
   // An account that is not enrolled gets one answer a minute, so that it cannot flood a room.
   const hash = createHash('sha256').update(account).digest('hex').slice(0, 16)
   const key =
-    operator !== undefined ? `${heard.id}/refused` : `refused/${hash}/${Math.floor(heard.atMs / 60_000)}`
+    operator !== undefined ? `${event.id}/refused` : `refused/${hash}/${Math.floor(event.atMs / 60_000)}`
   await gateway.messenger.post(
     key,
-    heard.place,
+    event.place,
     plainMessage(`⛔ ${why}`),
     operator === undefined ? 'choice' : 'answer',
   )
   await recorded
 }
 
-export function recordRefusal(gateway: Gateway, heard: ChatEvent, why: string): void {
+export function recordRefusal(gateway: Gateway, event: ChatEvent, why: string): void {
   const { store, log } = gateway
-  const account = accountOf(gateway, heard)
+  const account = accountOf(gateway, event)
   const operator = store.people.operatorOf(account)
-  const { atMs, place } = heard
-  const text = textOf(heard)
+  const { atMs, place } = event
+  const text = eventText(event)
   store.people.refused({ atMs, account, place, text, why, operator })
   log(`Refused ${JSON.stringify(text)} from ${account}: ${why}`)
 }
@@ -61,7 +61,7 @@ export function recordRefusal(gateway: Gateway, heard: ChatEvent, why: string): 
 /** Checks that the policy allows the caller this on all the clusters. If not, refuses the event and returns false. */
 export async function checkAllowed(
   gateway: Gateway,
-  { heard, operator }: Caller,
+  { event, operator }: Caller,
   ability: ChatAbility,
   clusters: readonly string[],
 ): Promise<boolean> {
@@ -69,7 +69,7 @@ export async function checkAllowed(
   for (const cluster of clusters.length === 0 ? [undefined] : clusters) {
     const why = whyNotInChat(policy, operator, ability, cluster)
     if (why === undefined) continue
-    await refuse(gateway, heard, `${why} Nothing was done.`)
+    await refuse(gateway, event, `${why} Nothing was done.`)
     return false
   }
   return true

@@ -10,7 +10,7 @@ export interface Collections {
   /** Plans that wait for a yes or no, by the key of the message that shows them. */
   readonly offer: PlanOffer
   /** Questions of runs, by the key of the message that shows them. */
-  readonly asking: Question
+  readonly asking: PostedQuestion
   /** Runs that are shown in a thread, by run and thread. */
   readonly followed: FollowedRun
   /** The times at which runs ended whose end was shown, by run. */
@@ -46,7 +46,7 @@ export interface PlanOffer {
 }
 
 /** A question that a run asked in a room. An answer counts only for this question of this program. */
-export interface Question {
+export interface PostedQuestion {
   readonly run: string
   readonly step: string
   readonly ask: number

@@ -1,7 +1,7 @@
 import { DatabaseSync, enhance } from '@photostructure/sqlite'
 
 /** A connection to the SQLite file of the chat gateways. */
-export type Connection = ReturnType<typeof connect>
+export type ChatDatabase = ReturnType<typeof connect>
 
 /** Opens a connection that waits up to 10 s while another process writes. */
 export const connect = (path: string) => enhance(new DatabaseSync(path, { timeout: 10_000 }))
@@ -10,7 +10,7 @@ export const connect = (path: string) => enhance(new DatabaseSync(path, { timeou
  * Closes the connection after moving the write-ahead log into the file. If that fails, the log stays and the next
  * connection reads it.
  */
-export function disconnect(connection: Connection): void {
+export function disconnect(connection: ChatDatabase): void {
   try {
     connection.exec('pragma wal_checkpoint(truncate)')
   } catch {
@@ -22,7 +22,7 @@ export function disconnect(connection: Connection): void {
 
 /** Returns the values of a text column. */
 export const texts = (
-  connection: Connection,
+  connection: ChatDatabase,
   sql: string,
   ...values: readonly (string | number)[]
 ): readonly string[] =>

@@ -7,9 +7,9 @@ import type { ChatAbility } from '../../dsl/policy/chat-grant.ts'
 import type { DecisionName } from '../../dsl/policy/decision-names.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 import { type Caller, checkAllowed, recordRefusal, refuse, reply } from './caller.ts'
-import type { Question } from './collections.ts'
+import type { PostedQuestion } from './collections.ts'
 import type { Gateway } from './gateway-parts.ts'
-import type { Command } from '../message/grammar.ts'
+import type { ChatCommand } from '../message/grammar.ts'
 import type { ChoiceWord } from '../message/message.ts'
 import { showQuestion } from './questions.ts'
 
@@ -25,11 +25,11 @@ export async function decideByClick(
   if (question === undefined && gateway.offers.get(key ?? '') !== undefined)
     return void (await reply(
       gateway,
-      caller.heard,
+      caller.event,
       'This is a plan. Its answers are "yes" and "no". Nothing was started.',
     ))
   if (question === undefined)
-    return refuse(gateway, caller.heard, 'This question is closed. Nothing was decided.')
+    return refuse(gateway, caller.event, 'This question is closed. Nothing was decided.')
   const run = await findAllowedRun(gateway, caller, 'decide', question.run)
   if (run !== undefined) await answerQuestion(gateway, caller, { run, decision, argument: {} }, question)
 }
@@ -38,7 +38,7 @@ export async function decideByClick(
 export async function decideByCommand(
   gateway: Gateway,
   caller: Caller,
-  command: Extract<Command, { readonly kind: 'decide' }>,
+  command: Extract<ChatCommand, { readonly kind: 'decide' }>,
 ): Promise<void> {
   const { decision, comment, typed } = command
   const run = await findAllowedRun(gateway, caller, 'decide', command.run)
@@ -52,7 +52,7 @@ export async function decideByCommand(
     .all()
     // A question may still wait for its turn to be posted.
     .filter(({ key }) => gateway.platformStore.posted(key) !== undefined)
-    .findLast(({ value }) => value.run === run.id && value.place.room === caller.heard.place.room)
+    .findLast(({ value }) => value.run === run.id && value.place.room === caller.event.place.room)
   await answerQuestion(gateway, caller, { run, decision, argument }, shown?.value)
 }
 
@@ -61,7 +61,7 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
   if (run === undefined) return
   if (
     named === undefined &&
-    gateway.follower.runIn(caller.heard.place) === undefined &&
+    gateway.follower.runIn(caller.event.place) === undefined &&
     run.by !== caller.operator
   )
     throw new Rejected(
@@ -69,7 +69,7 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
     )
   await cancelRun(withIdentity(gateway.connection, `${caller.operator} (${caller.account})`), run.id)
   gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
-  await reply(gateway, caller.heard, `${run.id} ends before its next step. Completed steps stay.`)
+  await reply(gateway, caller.event, `${run.id} ends before its next step. Completed steps stay.`)
 }
 
 /**
@@ -85,7 +85,7 @@ export async function findAllowedRun(
   const { connection, follower } = gateway
   const run = await describeRun(
     connection,
-    await findRun(connection, named ?? follower.runIn(caller.heard.place)),
+    await findRun(connection, named ?? follower.runIn(caller.event.place)),
   )
   const clusters = run.cluster === undefined ? [] : [run.cluster]
   return (await checkAllowed(gateway, caller, ability, clusters)) ? run : undefined
@@ -105,19 +105,19 @@ async function answerQuestion(
   gateway: Gateway,
   caller: Caller,
   { run, decision, argument }: Decision,
-  question: Question | undefined,
+  question: PostedQuestion | undefined,
 ): Promise<void> {
-  const { heard } = caller
-  if (question !== undefined && heard.atMs - question.shownMs <= gateway.answerWithinMs) {
+  const { event } = caller
+  if (question !== undefined && event.atMs - question.shownMs <= gateway.answerWithinMs) {
     const { step, ask, hash } = question
     return send(gateway, caller, { run, decision, argument: { ...argument, step, ask, hash } })
   }
   if (run.status?.view.waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =
     question === undefined ? 'This room has not seen the question yet' : 'The question was shown too long ago'
-  await refuse(gateway, heard, `${why}: review it below, then decide. Nothing was decided.`)
-  const place = heard.place.thread === undefined ? (question?.place ?? heard.place) : heard.place
-  await showQuestion(gateway, run, place, `/${heard.id}`)
+  await refuse(gateway, event, `${why}: review it below, then decide. Nothing was decided.`)
+  const place = event.place.thread === undefined ? (question?.place ?? event.place) : event.place
+  await showQuestion(gateway, run, place, `/${event.id}`)
 }
 
 function whyNoQuestion({ id, open, status }: RunSnapshot): string {
@@ -129,9 +129,9 @@ function whyNoQuestion({ id, open, status }: RunSnapshot): string {
 
 async function send(gateway: Gateway, caller: Caller, { run, decision, argument }: Decision): Promise<void> {
   const { connection, key, platform, metrics } = gateway
-  const { heard, operator, account } = caller
+  const { event, operator, account } = caller
   // The id comes from the event, so a repeated event does not decide twice.
-  const updateId = createHash('sha256').update(`${platform.name} ${heard.id}`).digest('hex').slice(0, 32)
+  const updateId = createHash('sha256').update(`${platform.name} ${event.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
   try {
     const { message } = await decide(withIdentity(connection, account), run.id, decision, signed, {
@@ -140,16 +140,16 @@ async function send(gateway: Gateway, caller: Caller, { run, decision, argument 
     })
     metrics.decided(decision, 'accepted')
     // The question itself shows who clicked, except while more people are needed.
-    if (heard.kind === 'text' || /more (person|people)/.test(message))
+    if (event.kind === 'text' || /more (person|people)/.test(message))
       await reply(
         gateway,
-        heard,
-        `${message.replace(/ What was asked: .*$/s, '')}${heard.place.thread === undefined ? ` (${run.id})` : ''}`,
+        event,
+        `${message.replace(/ What was asked: .*$/s, '')}${event.place.thread === undefined ? ` (${run.id})` : ''}`,
       )
   } catch (error) {
     if (!(error instanceof Rejected)) throw error
     metrics.decided(decision, 'refused')
-    recordRefusal(gateway, heard, error.message)
-    await reply(gateway, heard, `⛔ ${operator}: ${error.message}`)
+    recordRefusal(gateway, event, error.message)
+    await reply(gateway, event, `⛔ ${operator}: ${error.message}`)
   }
 }

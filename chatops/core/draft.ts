@@ -4,7 +4,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { Draft, RunRequest } from './collections.ts'
 import type { Gateway } from './gateway-parts.ts'
-import type { Command } from '../message/grammar.ts'
+import type { ChatCommand } from '../message/grammar.ts'
 import { fieldsOf, inputMessage, missingInputs } from './inputs.ts'
 import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
 import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
@@ -16,9 +16,9 @@ import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
 export async function requestRun(
   gateway: Gateway,
   caller: Caller,
-  command: Extract<Command, { readonly runbook: string }>,
+  command: Extract<ChatCommand, { readonly runbook: string }>,
 ): Promise<void> {
-  const { heard, operator, account } = caller
+  const { event, operator, account } = caller
   const { kind, runbook, inputs, reason } = command
   if (!(await checkAllowed(gateway, caller, kind, []))) return
   await proceed(gateway, caller, {
@@ -27,7 +27,7 @@ export async function requestRun(
     inputs,
     by: operator,
     account,
-    place: heard.place,
+    place: event.place,
     ...(reason !== undefined && { reason }),
   })
 }
@@ -44,7 +44,7 @@ async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): P
     const hint = suggest(request.runbook, programs.keys()) ?? ''
     await reply(
       gateway,
-      caller.heard,
+      caller.event,
       `There is no runbook "${request.runbook}". ${hint} Nothing was started.`,
     )
     return []
@@ -53,7 +53,7 @@ async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): P
   const missing = missingInputs(program, request.inputs)
   const problems = checked.ok ? [] : checked.problems.filter(({ input }) => !missing.includes(input))
   if (problems.length > 0) {
-    await reply(gateway, caller.heard, `${inputProblemsText(problems)}\nNothing was started.`)
+    await reply(gateway, caller.event, `${inputProblemsText(problems)}\nNothing was started.`)
     return problems.map(({ input }) => input)
   }
   if (missing.length > 0) await askForInputs(gateway, caller, request, program, missing)
@@ -64,7 +64,7 @@ async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): P
 /** Shows a form on platforms that have them. On others asks for one input after another. */
 async function askForInputs(
   gateway: Gateway,
-  { heard }: Caller,
+  { event }: Caller,
   request: RunRequest,
   program: Program,
   missing: readonly string[],
@@ -73,37 +73,37 @@ async function askForInputs(
   const untilMs = Date.now() + answerWithinMs
   const inventory = await files.inventory()
   if (platform.showForm !== undefined) {
-    drafts.put(heard.id, { ...request, asked: '' }, untilMs)
+    drafts.put(event.id, { ...request, asked: '' }, untilMs)
     const fields = fieldsOf(program, request.inputs, inventory)
-    if (await platform.showForm(heard, { draft: heard.id, title: program.title, fields })) return
+    if (await platform.showForm(event, { draft: event.id, title: program.title, fields })) return
   }
   const [asked = ''] = missing
   const message = inputMessage(program, asked, request.inputs, inventory)
-  const id = await messenger.post(`${heard.id}/ask`, request.place, message)
+  const id = await messenger.post(`${event.id}/ask`, request.place, message)
   // The first question begins the thread, and the answers are expected there.
   const place: ChatPlace = { room: request.place.room, thread: request.place.thread ?? id }
-  drafts.put(heard.id, { ...request, asked, place }, untilMs)
+  drafts.put(event.id, { ...request, asked, place }, untilMs)
 }
 
 export type StoredDraft = { readonly key: string; readonly value: Draft }
 
 /** The last request for which the bot asked the caller for an input in this place. */
-export const findDraft = ({ drafts }: Gateway, { account, heard }: Caller): StoredDraft | undefined =>
+export const findDraft = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
   drafts.all().findLast(
     ({ key, value }) =>
       // When this event is handled again after a crash, its own draft exists already.
-      key !== heard.id &&
+      key !== event.id &&
       value.account === account &&
       value.asked !== '' &&
-      isSamePlace(value.place, heard.place),
+      isSamePlace(value.place, event.place),
   )
 
 /** The last request of the caller in this room, in any thread, for which the bot has asked for an input. */
-export const findDraftInRoom = ({ drafts }: Gateway, { account, heard }: Caller): StoredDraft | undefined =>
+export const findDraftInRoom = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
   drafts
     .all()
     .findLast(
-      ({ value }) => value.account === account && value.asked !== '' && value.place.room === heard.place.room,
+      ({ value }) => value.account === account && value.asked !== '' && value.place.room === event.place.room,
     )
 
 /** Tells whether an answer takes the request back. */
@@ -119,7 +119,7 @@ export async function answerDraft(
   const given = text.trim()
   if (givesUp(given)) {
     gateway.drafts.drop(key)
-    await reply(gateway, caller.heard, 'Nothing was started.')
+    await reply(gateway, caller.event, 'Nothing was started.')
     return
   }
   const value = given.startsWith(`${asked}=`) ? given.slice(asked.length + 1) : given
@@ -152,9 +152,9 @@ export async function submitForm(
 ): Promise<void> {
   const found = gateway.drafts.get(draft)
   if (found === undefined)
-    return refuse(gateway, caller.heard, 'This form has expired: request it again. Nothing was started.')
+    return refuse(gateway, caller.event, 'This form has expired: request it again. Nothing was started.')
   if (found.by !== caller.operator)
-    return refuse(gateway, caller.heard, `Only ${found.by} can send this form. Nothing was started.`)
+    return refuse(gateway, caller.event, `Only ${found.by} can send this form. Nothing was started.`)
   const { asked: _asked, ...request } = found
   await proceed(gateway, caller, { ...request, inputs: values })
 }
@@ -166,11 +166,11 @@ async function planOrStart(
   program: Program,
   inputs: Readonly<Record<string, Json>>,
 ): Promise<void> {
-  const { heard } = caller
+  const { event } = caller
   const clusters = clustersOf(program, inputs)
   if (!(await checkAllowed(gateway, caller, request.kind, clusters))) return
   if (request.kind === 'plan' || program.effect !== 'read')
     return offerPlan(gateway, caller, request, clusters[0])
-  const status = await reply(gateway, heard, `⏳ ${program.title} …`, 'status')
-  await startAndFollow(gateway, { request, key: heard.id, status, inputs: request.inputs, looks: true })
+  const status = await reply(gateway, event, `⏳ ${program.title} …`, 'status')
+  await startAndFollow(gateway, { request, key: event.id, status, inputs: request.inputs, looks: true })
 }

@@ -3,7 +3,7 @@ import { watchRun } from '../../client/watch-run.ts'
 import type { FollowedRun } from './collections.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
-import { accountsThatDecide } from './mentions.ts'
+import { findDeciders } from './mentions.ts'
 import { updateQuestions } from './questions.ts'
 import type { Message } from '../message/message.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
@@ -109,7 +109,7 @@ export class Follower {
       shown = text
       await updateQuestions(this.#gateway, run, place)
       if (run.open) continue
-      const mention = account === undefined ? await accountsThatDecide(this.#gateway, run) : [account]
+      const mention = account === undefined ? await findDeciders(this.#gateway, run) : [account]
       const end = endMessage(run, auditUrl, mention)
       if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, 'news')
       await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')

@@ -1,6 +1,6 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { SigningKey } from '../../client/signing.ts'
-import type { Draft, FollowedRun, PlanOffer, Question } from './collections.ts'
+import type { Draft, FollowedRun, PlanOffer, PostedQuestion } from './collections.ts'
 import type { Message } from '../message/message.ts'
 import type { Messenger } from './messenger.ts'
 import type { Metrics } from './metrics.ts'
@@ -37,7 +37,7 @@ export interface GatewayParts extends GatewayOptions {
   readonly platformStore: PlatformStore
   readonly drafts: Collection<Draft>
   readonly offers: Collection<PlanOffer>
-  readonly questions: Collection<Question>
+  readonly questions: Collection<PostedQuestion>
   readonly followedRuns: Collection<FollowedRun>
   readonly shownRuns: Collection<number>
   readonly messenger: Messenger

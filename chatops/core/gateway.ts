@@ -35,17 +35,17 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
   const follower = new Follower(parts)
   const gateway: Gateway = { ...parts, follower }
   const queues = new Queues()
-  const enqueue = (heard: ChatEvent): void =>
-    queues.add(queueOf(heard), async () => {
-      metrics.heard(heard.kind)
+  const enqueue = (event: ChatEvent): void =>
+    queues.add(queueOf(event), async () => {
+      metrics.event(event.kind)
       try {
-        await handleEvent(gateway, heard)
+        await handleEvent(gateway, event)
       } catch (error) {
         // The event stays open, and the next process handles it.
         if (signal.aborted) return
-        log(`${heard.id} was not answered: ${messageOf(error)}`)
+        log(`${event.id} was not answered: ${messageOf(error)}`)
       }
-      platformStore.done(heard.id)
+      platformStore.done(event.id)
     })
   let isReady = false
   let announcing: Promise<void> | undefined
@@ -56,7 +56,7 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
       ready()
       if (announces) announcing = announceRuns(parts, follower)
     },
-    hear: async (heard, cursor) => platformStore.keep(heard, cursor).forEach(enqueue),
+    hear: async (event, cursor) => platformStore.keep(event, cursor).forEach(enqueue),
     check: (draft, values) => checkForm(gateway, draft, values),
   }
   platformStore.open().forEach(enqueue)

@@ -14,13 +14,13 @@ import { isAskedIn } from './questions.ts'
 export async function giveHint(
   gateway: Gateway,
   caller: Caller,
-  heard: Extract<ChatEvent, { kind: 'text' }>,
+  event: Extract<ChatEvent, { kind: 'text' }>,
 ): Promise<void> {
-  const word = awaitedWord(gateway, caller, heard.text)
-  if (word === undefined && heard.mentioned !== true) return
+  const word = awaitedWord(gateway, caller, event.text)
+  if (word === undefined && event.mentioned !== true) return
   const example = { kind: 'code', text: `@quorate ${word ?? 'help'}` } as const
   const click = word === undefined ? '' : ', or click the answer'
-  await reply(gateway, heard, {
+  await reply(gateway, event, {
     lines: [text('If you mean me, begin with my name: ', example, `${click}. Nothing was done.`)],
   })
 }
@@ -30,7 +30,7 @@ function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | u
   const parsed = parse(/^\p{L}*/u.exec(said.trim())?.[0] ?? '')
   if (!parsed.ok) return undefined
   const { command } = parsed
-  const { place } = caller.heard
+  const { place } = caller.event
   if (command.kind === 'decide') {
     const isFollowed = gateway.followedRuns.all().some(({ value }) => isHere(value.place, place))
     return isAskedIn(gateway, place) || (isFollowed && isAnswerWord(said)) ? command.decision : undefined
@@ -45,7 +45,11 @@ function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | u
 }
 
 /** Suggests a command for a sentence that is none. Returns undefined if nothing in it tells what is meant. */
-export async function guess(gateway: Gateway, caller: Caller, said: string): Promise<string | undefined> {
+export async function guessCommand(
+  gateway: Gateway,
+  caller: Caller,
+  said: string,
+): Promise<string | undefined> {
   const words = said.toLowerCase().split(/[^\p{L}\d._-]+/u)
   const [first = ''] = words
   const awaited = awaitedWord(gateway, caller, said)

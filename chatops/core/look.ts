@@ -18,7 +18,7 @@ import { runMessage } from '../message/run-message.ts'
 const MOST_RUNS = 15
 
 /** Lists the runs of one cluster, or of all clusters that the caller may look at. */
-export async function runs(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
+export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
   if (!(await checkAllowed(gateway, caller, 'look', cluster === undefined ? [] : [cluster]))) return
   const mayLook = clustersInChat(await gateway.files.policy(), caller.operator, 'look')
   const found = (await listRuns(gateway.connection, { limit: 200 })).filter((run) =>
@@ -26,7 +26,7 @@ export async function runs(gateway: Gateway, caller: Caller, cluster: string | u
   )
   const of = cluster === undefined ? '' : ` of ${cluster}`
   const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
-  await reply(gateway, caller.heard, found.length === 0 ? `There are no runs${of}.` : { lines })
+  await reply(gateway, caller.event, found.length === 0 ? `There are no runs${of}.` : { lines })
 }
 
 function runLine(run: RunSummary): Line {
@@ -41,18 +41,18 @@ function runLine(run: RunSummary): Line {
 
 /** Shows the status of a run, and follows the run in this thread. */
 export async function show(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
-  const { heard } = caller
+  const { event } = caller
   const run = await findAllowedRun(gateway, caller, 'look', named)
   if (run === undefined) return
   const message = runMessage(run)
-  const status = await reply(gateway, heard, message, 'status')
-  const { room, thread = status } = heard.place
+  const status = await reply(gateway, event, message, 'status')
+  const { room, thread = status } = event.place
   gateway.follower.follow({ run: run.id, status, place: { room, thread } }, message)
 }
 
 /** Shows the status of a cluster with a run of `etcd-inspect`. */
-export async function status(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
-  const { heard, operator, account } = caller
+export async function showStatus(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
+  const { event, operator, account } = caller
   const clusters = Object.keys((await gateway.files.inventory())?.clusters ?? {})
   const visible = clusters.filter(clustersInChat(await gateway.files.policy(), operator, 'look'))
   const cluster = named ?? (visible.length === 1 ? visible[0] : undefined)
@@ -60,33 +60,33 @@ export async function status(gateway: Gateway, caller: Caller, named: string | u
   if (cluster === undefined || (clusters.length > 0 && !clusters.includes(cluster))) {
     const problem =
       cluster === undefined ? 'Name the cluster: "status CLUSTER".' : `There is no cluster "${cluster}".`
-    await reply(gateway, heard, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
+    await reply(gateway, event, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
     return
   }
   const inputs = { cluster }
   await startAndFollow(gateway, {
-    request: { kind: 'run', runbook: 'etcd-inspect', inputs, by: operator, account, place: heard.place },
-    key: heard.id,
-    status: await reply(gateway, heard, `⏳ Looking at ${cluster} …`, 'status'),
+    request: { kind: 'run', runbook: 'etcd-inspect', inputs, by: operator, account, place: event.place },
+    key: event.id,
+    status: await reply(gateway, event, `⏳ Looking at ${cluster} …`, 'status'),
     inputs,
     looks: true,
   })
 }
 
-export async function runbooks(gateway: Gateway, heard: ChatEvent): Promise<void> {
+export async function showRunbooks(gateway: Gateway, event: ChatEvent): Promise<void> {
   const groups = bySituation([...(await gateway.files.programs()).values()])
   const lines = groups.map(([situation, some]) =>
     item(`${situation}: `, { kind: 'code', text: some.map(({ name }) => name).join(', ') }),
   )
-  await reply(gateway, heard, {
+  await reply(gateway, event, {
     lines: [title('Runbooks'), ...lines, text('"help RUNBOOK" lists the inputs of one.')],
   })
 }
 
 /** Lists all commands, or explains a command or a runbook. */
-export async function help(gateway: Gateway, heard: ChatEvent, about: string | undefined): Promise<void> {
+export async function showHelp(gateway: Gateway, event: ChatEvent, about: string | undefined): Promise<void> {
   const programs = await gateway.files.programs()
-  await reply(gateway, heard, about === undefined ? commandsMessage() : topicMessage(programs, about))
+  await reply(gateway, event, about === undefined ? commandsMessage() : topicMessage(programs, about))
 }
 
 function commandsMessage(): Message {

@@ -6,7 +6,7 @@ import type { GatewayParts } from './gateway-parts.ts'
 const MOST_MENTIONS = 20
 
 /** The enrolled accounts that may decide on a run's cluster. While it waits, those that may give its first answer. */
-export async function accountsThatDecide(
+export async function findDeciders(
   { store, files, platform }: GatewayParts,
   { cluster, status, open }: RunSnapshot,
 ): Promise<readonly string[]> {

@@ -4,8 +4,8 @@ import { createMetrics, serveMetrics } from './metrics.ts'
 
 test('the metrics are served in the format of Prometheus, at one path', async () => {
   const metrics = createMetrics('matrix')
-  metrics.heard('text')
-  metrics.heard('text')
+  metrics.event('text')
+  metrics.event('text')
   metrics.decided('approve', 'refused')
   metrics.following(3)
   const server = await serveMetrics(metrics, '127.0.0.1', 0)

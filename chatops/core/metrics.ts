@@ -10,7 +10,7 @@ export function createMetrics(platform: string) {
   registry.setDefaultLabels({ platform })
   const counter = <Label extends string>(name: string, help: string, labelNames: readonly Label[] = []) =>
     new Counter({ name: `quorate_chatops_${name}`, help, labelNames, registers: [registry] })
-  const heard = counter('heard_total', 'Events from people, by kind.', ['kind'])
+  const event = counter('heard_total', 'Events from people, by kind.', ['kind'])
   const refused = counter('refused_total', 'Commands and clicks that were refused.')
   const said = counter('said_total', 'Messages that were posted or edited.', ['how'])
   const away = counter('away_total', 'Requests that the chat platform did not answer or limited.')
@@ -21,7 +21,7 @@ export function createMetrics(platform: string) {
     registers: [registry],
   })
   return {
-    heard: (kind: string) => heard.inc({ kind }),
+    event: (kind: string) => event.inc({ kind }),
     refused: () => refused.inc(),
     said: (how: 'post' | 'edit') => said.inc({ how }),
     away: () => away.inc(),

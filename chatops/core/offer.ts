@@ -15,13 +15,13 @@ import { messageOf } from '../../dsl/util/text.ts'
 /** Plans a request and shows the plan. A plan that can be run is offered with yes and no. */
 export async function offerPlan(
   gateway: Gateway,
-  { heard }: Caller,
+  { event }: Caller,
   request: RunRequest,
   cluster: string | undefined,
 ): Promise<void> {
   const { offers, messenger, connection, answerWithinMs } = gateway
   const { runbook, inputs, by, place } = request
-  const key = `${heard.id}/plan`
+  const key = `${event.id}/plan`
   const id = await messenger.post(key, place, plainMessage(`⏳ Planning ${runbook} …`))
   const before = offers.get(key)
   if (before !== undefined)
@@ -51,26 +51,26 @@ export async function answerOffer(
   message?: string,
 ): Promise<void> {
   const { platformStore, offers, messenger, answerWithinMs } = gateway
-  const { heard, operator } = caller
+  const { event, operator } = caller
   const untilMs = Date.now() + answerWithinMs
   const key = message === undefined ? findOffer(gateway, caller) : platformStore.keyOf(message)
   const offer = key === undefined ? undefined : offers.get(key)
   const posted = key === undefined ? undefined : platformStore.posted(key)
   if (key === undefined || offer === undefined || typeof posted !== 'object') {
-    const why = isAskedIn(gateway, heard.place)
+    const why = isAskedIn(gateway, event.place)
       ? 'A run asks a question here. Answer it with one of its own choices, such as "approve" or "reject". Nothing was decided.'
       : 'No plan of yours waits for an answer here. If it has expired, request it again. Nothing was started.'
-    await reply(gateway, heard, why)
+    await reply(gateway, event, why)
     return
   }
-  const { wish: request, answered = heard.id } = offer
-  if (answered !== heard.id) {
-    await reply(gateway, heard, 'This plan was answered already. Nothing more was started.')
+  const { wish: request, answered = event.id } = offer
+  if (answered !== event.id) {
+    await reply(gateway, event, 'This plan was answered already. Nothing more was started.')
     return
   }
   if (request.by !== operator) {
     const why = `Only ${request.by}, who requested this plan, can answer it. Nothing was started.`
-    return refuse(gateway, heard, why)
+    return refuse(gateway, event, why)
   }
   // The last line asks for the answer.
   const withAnswer = (said: string) => ({ lines: [...offer.shown.lines.slice(0, -1), text(said)] })
@@ -97,14 +97,14 @@ export async function answerOffer(
 
 export const findOffer = (
   { platformStore, offers }: Gateway,
-  { operator, heard }: Caller,
+  { operator, event }: Caller,
 ): string | undefined =>
-  offers.all().findLast(({ key, value: { wish: request, answered = heard.id } }) => {
+  offers.all().findLast(({ key, value: { wish: request, answered = event.id } }) => {
     const posted = platformStore.posted(key)
     const thread = request.place.thread ?? (typeof posted === 'object' ? posted.id : undefined)
-    const isHere = heard.place.thread === undefined || heard.place.thread === thread
+    const isHere = event.place.thread === undefined || event.place.thread === thread
     return (
-      answered === heard.id && request.by === operator && request.place.room === heard.place.room && isHere
+      answered === event.id && request.by === operator && request.place.room === event.place.room && isHere
     )
   })?.key
 

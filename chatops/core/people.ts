@@ -1,5 +1,5 @@
 import { createHash, randomInt } from 'node:crypto'
-import { type Connection, parseStored, texts } from './database.ts'
+import { type ChatDatabase, parseStored, texts } from './database.ts'
 import type { ChatPlace } from './platform.ts'
 
 /**
@@ -15,9 +15,9 @@ export interface People {
   /** Removes an account, or all accounts of an operator. Returns how many were removed. */
   remove(who: string): number
   /** Records a refused attempt. Only the newest 10,000 are kept. */
-  refused(attempt: Attempt): void
+  refused(attempt: RefusedAttempt): void
   /** Newest first. */
-  attempts(most: number): readonly Attempt[]
+  attempts(most: number): readonly RefusedAttempt[]
 }
 
 export interface Enrolment {
@@ -34,7 +34,7 @@ export type Enrolled =
   | { readonly kind: 'unknown' }
 
 /** A command or click that was refused. */
-export interface Attempt {
+export interface RefusedAttempt {
   readonly atMs: number
   readonly account: string
   readonly operator?: string | undefined
@@ -51,7 +51,7 @@ create table if not exists codes (hash text not null primary key, operator text 
 create table if not exists attempts (at integer not null, json text not null) strict;
 `
 
-export function openPeople(database: Connection): People {
+export function openPeople(database: ChatDatabase): People {
   const operatorOf = (account: string): string | undefined =>
     texts(database, 'select operator from accounts where account = ?', account)[0]
   const enrol = database.transaction((code: string, account: string): Enrolled => {
@@ -87,7 +87,7 @@ export function openPeople(database: Connection): People {
     },
     attempts: (most) =>
       texts(database, 'select json from attempts order by rowid desc limit ?', most).map((json) =>
-        parseStored<Attempt>(json),
+        parseStored<RefusedAttempt>(json),
       ),
   }
 }

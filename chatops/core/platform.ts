@@ -27,7 +27,7 @@ export interface Platform {
    * Opens a form for the person who sent an event. Returns false when the platform cannot open one for this event,
    * or can no longer.
    */
-  showForm?(heard: ChatEvent, form: Form): Promise<boolean>
+  showForm?(event: ChatEvent, form: Form): Promise<boolean>
 }
 
 /** `burst` requests at once, and then one every `everyMs`. */
@@ -75,7 +75,7 @@ export interface PlatformHandlers {
    * Stores all events up to `cursor`, in order. The platform may acknowledge them once this resolves. The gateway
    * then handles each event once, also when it is delivered again. This does not wait for the handling.
    */
-  hear(heard: readonly ChatEvent[], cursor?: string): Promise<void>
+  hear(event: readonly ChatEvent[], cursor?: string): Promise<void>
   /** Checks the values of a form without side effects. Returns an error message for each invalid field. */
   check(draft: string, values: FormValues): Promise<Readonly<Record<string, string>>>
 }
@@ -113,13 +113,13 @@ export type ChatEvent =
   | (HeardBase & { readonly kind: 'refused'; readonly text: string; readonly why: string })
 
 /** The text or the choice of the person, for records and answers. */
-export function textOf(heard: ChatEvent): string {
-  switch (heard.kind) {
+export function eventText(event: ChatEvent): string {
+  switch (event.kind) {
     case 'text':
     case 'refused':
-      return heard.text.slice(0, LONGEST_TEXT)
+      return event.text.slice(0, LONGEST_TEXT)
     case 'choice':
-      return `${heard.word} (by a click)`
+      return `${event.word} (by a click)`
     case 'form':
       return 'a form'
   }
@@ -128,10 +128,10 @@ export function textOf(heard: ChatEvent): string {
 const LONGEST_TEXT = 500
 
 /** Turns an event into a refused one if there is a reason to refuse it. */
-export function refusedFor(why: string | undefined, heard: ChatEvent): ChatEvent {
-  if (why === undefined) return heard
-  const { id, place, by, atMs } = heard
-  return { kind: 'refused', id, place, by, atMs, text: textOf(heard), why }
+export function refusedFor(why: string | undefined, event: ChatEvent): ChatEvent {
+  if (why === undefined) return event
+  const { id, place, by, atMs } = event
+  return { kind: 'refused', id, place, by, atMs, text: eventText(event), why }
 }
 
 /** Reasons to refuse an event that every platform has. */

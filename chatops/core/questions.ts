@@ -3,7 +3,7 @@ import type { RunSnapshot } from '../../client/run.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
-import { accountsThatDecide } from './mentions.ts'
+import { findDeciders } from './mentions.ts'
 import { plainMessage } from '../message/message.ts'
 import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -44,7 +44,7 @@ async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace)
   await messenger.post(
     `${key}/${due}`,
     place,
-    { ...message, mention: await accountsThatDecide(gateway, run) },
+    { ...message, mention: await findDeciders(gateway, run) },
     'news',
   )
 }
@@ -77,8 +77,7 @@ export async function showQuestion(
     asked: askedLines(waiting),
   })
   if (occasion !== '') await messenger.post(key, place, message)
-  else
-    await messenger.post(key, place, { ...message, mention: await accountsThatDecide(gateway, run) }, 'news')
+  else await messenger.post(key, place, { ...message, mention: await findDeciders(gateway, run) }, 'news')
 }
 
 /** Adds their answers to the questions that the run does not ask any more. */

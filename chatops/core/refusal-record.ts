@@ -12,14 +12,14 @@ const sent = new Map<string, number>()
 /** Puts a decision that the gateway refused on the record of its run. Does nothing for other events. Never throws. */
 export async function putRefusalOnRecord(
   gateway: Gateway,
-  heard: ChatEvent,
+  event: ChatEvent,
   refusal: Pick<RefusedInChat, 'by' | 'identity' | 'why'>,
 ): Promise<void> {
   const { connection, platform, follower, log } = gateway
-  const meant = decisionIn(gateway, heard)
+  const meant = decisionIn(gateway, event)
   if (meant === undefined) return
   try {
-    const run = await findRun(connection, meant.run ?? follower.runIn(heard.place))
+    const run = await findRun(connection, meant.run ?? follower.runIn(event.place))
     const count = (sent.get(run) ?? 0) + 1
     if (count > MOST_PER_RUN) return
     sent.set(run, count)
@@ -32,17 +32,17 @@ export async function putRefusalOnRecord(
 
 function decisionIn(
   { platformStore, questions }: Gateway,
-  heard: ChatEvent,
+  event: ChatEvent,
 ): { readonly decision: string; readonly run: string | undefined } | undefined {
-  if (heard.kind === 'form') return undefined
-  if (heard.kind === 'choice') {
-    const question = questions.get(platformStore.keyOf(heard.message) ?? '')
+  if (event.kind === 'form') return undefined
+  if (event.kind === 'choice') {
+    const question = questions.get(platformStore.keyOf(event.message) ?? '')
     // After its answer a question is forgotten, and its thread tells the run.
-    return heard.word === 'yes' || heard.word === 'no'
+    return event.word === 'yes' || event.word === 'no'
       ? undefined
-      : { decision: heard.word, run: question?.run }
+      : { decision: event.word, run: question?.run }
   }
-  const parsed = parse(heard.text)
+  const parsed = parse(event.text)
   if (!parsed.ok) return undefined
   const { command } = parsed
   if (command.kind === 'decide') return { decision: command.decision, run: command.run }

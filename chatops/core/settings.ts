@@ -1,7 +1,7 @@
 import { errorCodeOf } from '../../dsl/util/text.ts'
 import { Misconfigured } from './platform.ts'
 
-export type Environment = Readonly<Record<string, string | undefined>>
+export type ChatVariables = Readonly<Record<string, string | undefined>>
 
 /** Calls all readers. Throws one `Misconfigured` with a line for each invalid setting. */
 export function readAll<Settings extends object>(readers: {
@@ -25,17 +25,17 @@ export function readAll<Settings extends object>(readers: {
 export type ReadText = (path: string) => string
 
 /** Reads a secret from the variable `name`, or from the file that `NAME_FILE` names. Undefined when neither is set. */
-export function secret(environment: Environment, name: string, read: ReadText): string | undefined {
+export function secret(environment: ChatVariables, name: string, read: ReadText): string | undefined {
   const { [name]: own = '', [`${name}_FILE`]: file = '' } = environment
   if (own !== '' && file !== '')
     throw new Misconfigured(`${name} and ${name}_FILE are both set: remove one of them.`)
   if (file === '') return own.trim() === '' ? undefined : own.trim()
-  const text = textOf(name, file, read).trim()
+  const text = readSecretFile(name, file, read).trim()
   if (text === '') throw new Misconfigured(`${name}_FILE names an empty file: ${file}.`)
   return text
 }
 
-function textOf(name: string, file: string, read: ReadText): string {
+function readSecretFile(name: string, file: string, read: ReadText): string {
   try {
     return read(file)
   } catch (error) {

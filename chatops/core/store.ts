@@ -3,7 +3,7 @@
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Collections } from './collections.ts'
-import { type Connection, connect, disconnect, parseStored, texts } from './database.ts'
+import { type ChatDatabase, connect, disconnect, parseStored, texts } from './database.ts'
 import { type People, openPeople, peopleSchema } from './people.ts'
 import type { ChatEvent } from './platform.ts'
 
@@ -57,7 +57,7 @@ create table if not exists kept (
 ) strict;
 ${peopleSchema}`
 
-function prepare(database: Connection, path: string): void {
+function prepare(database: ChatDatabase, path: string): void {
   database.pragma('journal_mode = wal')
   database.pragma('synchronous = full')
   const version = database.pragma('user_version', { simple: true })
@@ -74,18 +74,18 @@ const REMEMBERED_MS = 30 * 24 * 3600_000
 
 /** The events and messages of one platform. */
 export class PlatformStore {
-  readonly #database: Connection
+  readonly #database: ChatDatabase
   readonly #platform: string
 
-  constructor(database: Connection, platform: string) {
+  constructor(database: ChatDatabase, platform: string) {
     this.#database = database
     this.#platform = platform
   }
 
   /** Stores events and the cursor that they came with. Returns the events that are new. */
-  keep(heard: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
+  keep(event: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
     const store = this.#database.transaction(() => {
-      const added = heard.filter(
+      const added = event.filter(
         (one) =>
           this.#run(
             'insert into heard (platform, id, at, json) values (?, ?, ?, ?) on conflict do nothing',
@@ -160,10 +160,10 @@ export class PlatformStore {
 
 /** Values by key, which may expire. */
 export class Collection<Value> {
-  readonly #database: Connection
+  readonly #database: ChatDatabase
   readonly #scope: readonly [platform: string, kind: string]
 
-  constructor(database: Connection, platform: string, kind: string) {
+  constructor(database: ChatDatabase, platform: string, kind: string) {
     this.#database = database
     this.#scope = [platform, kind]
   }

@@ -2,7 +2,7 @@ import { joiner } from '../message/message.ts'
 import type { MessageText } from './events.ts'
 
 /** The bot's own account. */
-export interface Self {
+export interface MatrixIdentity {
   /** `@quorate:example.org` */
   readonly id: string
   /** The display name. */
@@ -15,7 +15,7 @@ export interface Self {
  * `!quorate`.
  */
 export function readText(
-  self: Self,
+  self: MatrixIdentity,
   message: MessageText,
   isReply: boolean,
 ): { readonly text: string; readonly addressed: boolean } {
@@ -34,7 +34,7 @@ export function readText(
 const withoutQuote = (body: string): string =>
   body.startsWith('> ') ? body.replace(/^(?:>.*(?:\n|$))+\n?/, '') : body
 
-function mentionPatterns(self: Self, message: MessageText): readonly RegExp[] {
+function mentionPatterns(self: MatrixIdentity, message: MessageText): readonly RegExp[] {
   const names = [self.name, pillText(self, message)].filter((name) => name !== undefined && name !== '')
   const isListed = message['m.mentions'].user_ids.includes(self.id)
   return [
@@ -52,19 +52,19 @@ function mentionPatterns(self: Self, message: MessageText): readonly RegExp[] {
 }
 
 /** The names that people type without choosing a pill. */
-const typedNames = ({ id, name }: Self): readonly string[] => [
+const typedNames = ({ id, name }: MatrixIdentity): readonly string[] => [
   'quorate',
   id.slice(1, id.indexOf(':')),
   ...(name ? [name] : []),
 ]
 
 /** True if a message names the bot anywhere, or is a reply to it. */
-export const isMentioned = (self: Self, message: MessageText, text: string): boolean =>
+export const isMentioned = (self: MatrixIdentity, message: MessageText, text: string): boolean =>
   message['m.mentions'].user_ids.includes(self.id) ||
   typedNames(self).some((name) => new RegExp(`(?<!\\w)@${literal(name)}(?![\\w-])`, 'i').test(text))
 
 /** The label of a pill for the bot at the beginning of the formatted text. */
-function pillText({ id }: Self, { formatted_body: html }: MessageText): string | undefined {
+function pillText({ id }: MatrixIdentity, { formatted_body: html }: MessageText): string | undefined {
   const [, to = '', text] =
     /^(?:<mx-reply>[\s\S]*?<\/mx-reply>)?\s*(?:<p>)?<a href="https:\/\/matrix\.to\/#\/([^"/?]+)">([^<]*)<\/a>/.exec(
       html,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { eventSchema, type MatrixEvent } from './events.ts'
-import { type Ask, createAsk, type Login, path, type Request, unlessRefused } from './http.ts'
+import { type Ask, createAsk, type MatrixLogin, path, type Request, unlessRefused } from './http.ts'
 
 export interface Sync {
   readonly cursor: string
@@ -23,7 +23,7 @@ export interface RoomEvents {
 export class MatrixClient {
   readonly #ask: Ask
 
-  constructor(login: Login) {
+  constructor(login: MatrixLogin) {
     this.#ask = createAsk(login)
   }
 

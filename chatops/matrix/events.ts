@@ -29,8 +29,8 @@ const contentSchema = z.object({
   'quorate.key': z.string().optional().catch(undefined),
 })
 
-export type Content = z.infer<typeof contentSchema>
-export type MessageText = Pick<Content, keyof typeof text>
+export type EventContent = z.infer<typeof contentSchema>
+export type MessageText = Pick<EventContent, keyof typeof text>
 
 export const eventSchema = z.object({
   event_id: z.string(),
@@ -61,4 +61,4 @@ export const latest = ({ content, unsigned }: MatrixEvent): MessageText =>
 /** The id of the thread that an event is in. */
 export const threadOf = ({
   'm.relates_to': { rel_type: kind, event_id: id },
-}: Content): string | undefined => (kind === 'm.thread' ? id : undefined)
+}: EventContent): string | undefined => (kind === 'm.thread' ? id : undefined)

@@ -1,7 +1,7 @@
 import { createCache } from '../core/cache.ts'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
 import { isAnswerWord } from '../message/grammar.ts'
-import { isMentioned, readText, type Self } from './addressed.ts'
+import { isMentioned, readText, type MatrixIdentity } from './addressed.ts'
 import { wordOf } from './choices.ts'
 import type { MatrixClient } from './client.ts'
 import { latest, type MatrixEvent, threadOf } from './events.ts'
@@ -9,16 +9,20 @@ import { unlessRefused } from './http.ts'
 import { whyForeign } from './trust.ts'
 
 /** The context in which an event is interpreted. */
-export interface Context {
+export interface MatrixContext {
   readonly client: MatrixClient
-  readonly self: Self
+  readonly self: MatrixIdentity
   /** Homeservers whose accounts are accepted, besides the bot's own. */
   readonly trust: readonly string[]
   /** Returns an event as it was sent, from a cache. */
   readonly find: (room: string, id: string) => Promise<MatrixEvent | undefined>
 }
 
-export function createContext(client: MatrixClient, self: Self, trust: readonly string[]): Context {
+export function createContext(
+  client: MatrixClient,
+  self: MatrixIdentity,
+  trust: readonly string[],
+): MatrixContext {
   // An event does not change; an edit is an event of its own.
   const cache = createCache<MatrixEvent | undefined>()
   // The server refuses events from before the bot joined.
@@ -27,8 +31,8 @@ export function createContext(client: MatrixClient, self: Self, trust: readonly 
 }
 
 /** Converts an event. Returns undefined for events that do not concern the bot. Throws as `Ask`. */
-export async function heardIn(
-  context: Context,
+export async function readEvent(
+  context: MatrixContext,
   room: string,
   event: MatrixEvent,
 ): Promise<ChatEvent | undefined> {
@@ -37,7 +41,11 @@ export async function heardIn(
   return event.type === 'm.room.message' ? textIn(context, room, event) : undefined
 }
 
-async function textIn(context: Context, room: string, event: MatrixEvent): Promise<ChatEvent | undefined> {
+async function textIn(
+  context: MatrixContext,
+  room: string,
+  event: MatrixEvent,
+): Promise<ChatEvent | undefined> {
   const { 'm.relates_to': relation, 'm.new_content': edited } = event.content
   const isEdit = relation.rel_type === 'm.replace'
   const message = isEdit ? edited : event.content
@@ -65,8 +73,8 @@ async function textIn(context: Context, room: string, event: MatrixEvent): Promi
 }
 
 /** Converts a direct message. It needs no mention. Throws as `Ask`. */
-export async function heardDirectly(
-  context: Context,
+export async function readDirectMessage(
+  context: MatrixContext,
   room: string,
   event: MatrixEvent,
 ): Promise<ChatEvent | undefined> {
@@ -85,7 +93,11 @@ export async function heardDirectly(
   })
 }
 
-async function choiceIn(context: Context, room: string, event: MatrixEvent): Promise<ChatEvent | undefined> {
+async function choiceIn(
+  context: MatrixContext,
+  room: string,
+  event: MatrixEvent,
+): Promise<ChatEvent | undefined> {
   const { key = '', event_id: message = '' } = event.content['m.relates_to']
   const word = wordOf(key)
   if (word === undefined) return undefined
@@ -110,7 +122,7 @@ const commonFields = (room: string, thread: string | undefined, event: MatrixEve
 
 /** The thread of an event. A reply to one of the bot's messages counts as sent in that message's thread. */
 async function threadFor(
-  context: Context,
+  context: MatrixContext,
   room: string,
   { content }: MatrixEvent,
 ): Promise<string | undefined> {
@@ -123,13 +135,13 @@ async function threadFor(
 }
 
 /** True if the first message of the thread is from the bot, or addressed to it. */
-async function isOwnThread({ self, find }: Context, room: string, thread: string): Promise<boolean> {
+async function isOwnThread({ self, find }: MatrixContext, room: string, thread: string): Promise<boolean> {
   const first = await find(room, thread)
   return first !== undefined && (first.sender === self.id || readText(self, first.content, true).addressed)
 }
 
 async function whyRefused(
-  { client, self, trust }: Context,
+  { client, self, trust }: MatrixContext,
   room: string,
   userId: string,
 ): Promise<string | undefined> {

@@ -5,7 +5,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
 /** The server, and the token of the bot's account there. */
-export type Login = Pick<MatrixSettings, 'server' | 'token'>
+export type MatrixLogin = Pick<MatrixSettings, 'server' | 'token'>
 
 /** One request to the client-server API. */
 export interface Request {
@@ -21,13 +21,13 @@ export interface Request {
 }
 
 /**
- * Sends a request and returns the validated answer. Throws `Unavailable` when a retry may help, `Refusal` when the
+ * Sends a request and returns the validated answer. Throws `Unavailable` when a retry may help, `MatrixRefusal` when the
  * server refuses the request, and `Misconfigured` when the token is invalid. No error contains the token.
  */
 export type Ask = <Answer>(shape: z.ZodType<Answer>, request: Request) => Promise<Answer>
 
 /** The server refused a request. `code` is an error code of Matrix, such as `M_FORBIDDEN`. */
-export class Refusal extends Misconfigured {
+export class MatrixRefusal extends Misconfigured {
   readonly code: string
 
   constructor(code: string, message: string) {
@@ -44,7 +44,7 @@ export async function unlessRefused<Answer>(
   try {
     return await request
   } catch (error) {
-    if (error instanceof Refusal && (code === undefined || error.code === code)) return undefined
+    if (error instanceof MatrixRefusal && (code === undefined || error.code === code)) return undefined
     throw error
   }
 }
@@ -53,7 +53,7 @@ export async function unlessRefused<Answer>(
 export const path = (parts: TemplateStringsArray, ...values: readonly string[]): string =>
   parts.map((part, at) => `${part}${encodeURIComponent(values[at] ?? '')}`).join('')
 
-export function createAsk(login: Login): Ask {
+export function createAsk(login: MatrixLogin): Ask {
   return async (shape, request) => {
     const { status, headers, text } = await send(login, request)
     const answer = json(text)
@@ -67,7 +67,7 @@ export function createAsk(login: Login): Ask {
 
 const TIMEOUT_MS = 30_000
 
-async function send({ server, token }: Login, request: Request) {
+async function send({ server, token }: MatrixLogin, request: Request) {
   const { method = 'GET', path: where, query = {}, body, timeoutMs = TIMEOUT_MS, signal } = request
   const url = new URL(`${server}/_matrix/client${where}`)
   for (const [name, value] of Object.entries(query))
@@ -109,7 +109,11 @@ interface Answer {
   readonly answer: unknown
 }
 
-function errorOf({ server, token }: Login, { doing }: Request, { status, headers, answer }: Answer): Error {
+function errorOf(
+  { server, token }: MatrixLogin,
+  { doing }: Request,
+  { status, headers, answer }: Answer,
+): Error {
   const { errcode: code, error: reason, retry_after_ms: delayMs } = recordOf(answer)
   if (status === 429) {
     const retryAfterMs = Number(delayMs ?? Number(headers.get('retry-after')) * 1000)
@@ -130,7 +134,7 @@ function errorOf({ server, token }: Login, { doing }: Request, { status, headers
     )
   const why = (typeof reason === 'string' ? reason : code).replaceAll(token, '(token)').replace(/\.$/, '')
   const advice = code === 'M_FORBIDDEN' ? ' Invite it to the room and allow it to write there.' : ''
-  return new Refusal(
+  return new MatrixRefusal(
     code,
     `The Matrix server ${server} does not let the bot ${doing}: ${why} (${code}).${advice}`,
   )

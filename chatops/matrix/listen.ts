@@ -3,13 +3,13 @@ import { retryWhileUnavailable } from '../core/retry.ts'
 import type { MatrixClient, RoomEvents, Sync } from './client.ts'
 import type { Encryption } from './encryption.ts'
 import type { MatrixEvent } from './events.ts'
-import { type Context, createContext, heardDirectly, heardIn } from './hear.ts'
+import { type MatrixContext, createContext, readDirectMessage, readEvent } from './hear.ts'
 import { unlessRefused } from './http.ts'
 import { whyForeign } from './trust.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { MatrixSettings } from './settings.ts'
 
-export interface ListenOptions {
+export interface MatrixListenOptions {
   readonly settings: MatrixSettings
   readonly client: MatrixClient
   readonly encryption: Encryption
@@ -18,7 +18,7 @@ export interface ListenOptions {
 
 /** See `Platform.listen`. */
 export async function listen(
-  options: ListenOptions,
+  options: MatrixListenOptions,
   handlers: PlatformHandlers,
   since: string | undefined,
   signal: AbortSignal,
@@ -61,9 +61,9 @@ const STORE_EVERY_MS = 60_000
 
 /** Joins the rooms of the settings where the bot is not a member yet. */
 async function enterRooms(
-  { client, settings }: ListenOptions,
+  { client, settings }: MatrixListenOptions,
   signal: AbortSignal,
-): Promise<{ readonly context: Context; readonly rooms: readonly string[] }> {
+): Promise<{ readonly context: MatrixContext; readonly rooms: readonly string[] }> {
   const { userId: id, guest } = await client.whoami(signal)
   if (guest)
     throw new Misconfigured(
@@ -82,8 +82,8 @@ async function enterRooms(
 
 /** Joins a direct chat with an account that may use the bot. Never throws. */
 async function acceptInvitation(
-  { client, encryption, log }: ListenOptions,
-  { self, trust }: Context,
+  { client, encryption, log }: MatrixListenOptions,
+  { self, trust }: MatrixContext,
   { room, by }: Sync['invited'][number],
   signal: AbortSignal,
 ): Promise<void> {
@@ -107,8 +107,8 @@ interface News {
 
 /** Of other rooms than those of the settings only direct chats count: those with one other member. */
 async function heardInAll(
-  options: ListenOptions,
-  context: Context,
+  options: MatrixListenOptions,
+  context: MatrixContext,
   { sync, rooms, since }: News,
 ): Promise<readonly ChatEvent[]> {
   const all = [
@@ -123,7 +123,9 @@ async function heardInAll(
     if ((await unlessRefused(options.client.memberCount(room))) !== 2) continue
     for (const event of events)
       all.push(
-        ...[await unlessRefused(heardDirectly(context, room, event))].filter((heard) => heard !== undefined),
+        ...[await unlessRefused(readDirectMessage(context, room, event))].filter(
+          (heard) => heard !== undefined,
+        ),
       )
   }
   return all
@@ -138,8 +140,8 @@ function assertInRooms({ left }: Sync, rooms: readonly string[]): void {
 }
 
 async function heardSince(
-  { client, encryption }: ListenOptions,
-  context: Context,
+  { client, encryption }: MatrixListenOptions,
+  context: MatrixContext,
   rooms: readonly RoomEvents[],
   since: string,
 ): Promise<readonly ChatEvent[]> {
@@ -155,7 +157,7 @@ async function heardSince(
       if (await encryption.isOn(room)) continue
       // Events from before the bot joined do not count.
       if (isOwnJoin(event, context)) inRoom = []
-      const heard = await heardIn(context, room, event)
+      const heard = await readEvent(context, room, event)
       if (heard !== undefined) inRoom.push(heard)
     }
     all.push(...inRoom)
@@ -175,7 +177,10 @@ async function allEvents(
   return [...missed.toReversed(), ...events]
 }
 
-const isOwnJoin = ({ type, state_key: userId, content, unsigned }: MatrixEvent, { self }: Context): boolean =>
+const isOwnJoin = (
+  { type, state_key: userId, content, unsigned }: MatrixEvent,
+  { self }: MatrixContext,
+): boolean =>
   type === 'm.room.member' &&
   userId === self.id &&
   content.membership === 'join' &&

@@ -3,7 +3,7 @@ import type { ChatPlace, Platform } from '../core/platform.ts'
 import { MatrixClient } from './client.ts'
 import { Encryption } from './encryption.ts'
 import { listen } from './listen.ts'
-import { reactionChanges } from './reactions.ts'
+import { planReactions } from './reactions.ts'
 import { render } from './render.ts'
 import type { MatrixSettings } from './settings.ts'
 
@@ -23,7 +23,7 @@ export function matrixPlatform(
     rate: { burst: 10, everyMs: 5_000 },
     rooms: () => Promise.all(settings.rooms.map((room) => client.roomId(room))),
     choiceChanges: async ({ room }, id, choices) =>
-      reactionChanges(client, { self: await self(), room, id }, choices),
+      planReactions(client, { self: await self(), room, id }, choices),
     listen: (handlers, since, signal) =>
       listen({ settings, client, encryption, log }, handlers, since, signal),
     async post({ key, place, message, again }) {

@@ -13,7 +13,7 @@ interface OwnMessage {
 }
 
 /** Returns the requests that give a message a reaction for each choice, and remove the reactions of earlier choices. */
-export async function reactionChanges(
+export async function planReactions(
   client: MatrixClient,
   message: OwnMessage,
   choices: readonly Choice[],

@@ -28,7 +28,7 @@ export function render({ lines, choices = [], mention = [] }: Message): Rendered
   const labels = choices.map(({ word, label }) => `${signs[word]} ${label}`).join('   ')
   const fitting = cutLines(lines, MOST_CHARACTERS, sizeOf)
   const rows = [...fitting, ...(labels === '' ? [] : [text(labels)])].map((line) => ({
-    text: textOf(line),
+    text: plainLine(line),
     html: htmlOf(line),
     block: line.kind === 'block',
   }))
@@ -44,7 +44,7 @@ export function render({ lines, choices = [], mention = [] }: Message): Rendered
   }
 }
 
-const textOf = ({ kind, spans }: Line): string =>
+const plainLine = ({ kind, spans }: Line): string =>
   `${kind === 'item' ? '• ' : ''}${spans.map((span) => spanBody(span, kind)).join('')}`
 
 const spanBody = (span: Span, kind: Line['kind']): string =>

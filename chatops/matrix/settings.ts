@@ -1,5 +1,5 @@
 import { Misconfigured } from '../core/platform.ts'
-import { type Environment, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
+import { type ChatVariables, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
 
 /** The bot's account on a Matrix server, and the rooms it serves. */
 export interface MatrixSettings {
@@ -13,7 +13,7 @@ export interface MatrixSettings {
 }
 
 /** Reads `QUORATE_MATRIX_…`. Throws `Misconfigured` with a line for each invalid setting. */
-export const readMatrixSettings = (environment: Environment, read: ReadText): MatrixSettings =>
+export const readMatrixSettings = (environment: ChatVariables, read: ReadText): MatrixSettings =>
   readAll({
     server: () => readServer(environment),
     token: () => readToken(environment, read),
@@ -21,7 +21,7 @@ export const readMatrixSettings = (environment: Environment, read: ReadText): Ma
     trust: () => readTrust(environment),
   })
 
-function readServer({ QUORATE_MATRIX_SERVER: setting = '' }: Environment): string {
+function readServer({ QUORATE_MATRIX_SERVER: setting = '' }: ChatVariables): string {
   const url = safeAddress(setting)
   if (url !== undefined) return `${url.origin}${url.pathname}`.replace(/\/+$/, '')
   throw new Misconfigured(
@@ -29,7 +29,7 @@ function readServer({ QUORATE_MATRIX_SERVER: setting = '' }: Environment): strin
   )
 }
 
-function readToken(environment: Environment, read: ReadText): string {
+function readToken(environment: ChatVariables, read: ReadText): string {
   const token = secret(environment, 'QUORATE_MATRIX_TOKEN', read)
   if (token !== undefined && /^[\x21-\x7e]+$/.test(token)) return token
   throw new Misconfigured(
@@ -37,7 +37,7 @@ function readToken(environment: Environment, read: ReadText): string {
   )
 }
 
-function readRooms({ QUORATE_MATRIX_ROOMS: setting }: Environment): readonly string[] {
+function readRooms({ QUORATE_MATRIX_ROOMS: setting }: ChatVariables): readonly string[] {
   const rooms = words(setting)
   if (rooms.length === 0)
     throw new Misconfigured(
@@ -51,7 +51,7 @@ function readRooms({ QUORATE_MATRIX_ROOMS: setting }: Environment): readonly str
   )
 }
 
-function readTrust({ QUORATE_MATRIX_TRUST: setting }: Environment): readonly string[] {
+function readTrust({ QUORATE_MATRIX_TRUST: setting }: ChatVariables): readonly string[] {
   const servers = words(setting)
   const invalid = servers.find((server) => !/^[A-Za-z0-9.[\]:-]+$/.test(server))
   if (invalid === undefined) return servers

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
-import { type Command, parse, usages } from './grammar.ts'
+import { type ChatCommand, parse, usages } from './grammar.ts'
 
-test.each<[string, Command]>([
+test.each<[string, ChatCommand]>([
   ['', { kind: 'help' }],
   ['help', { kind: 'help' }],
   ['help etcd-backup', { kind: 'help', about: 'etcd-backup' }],

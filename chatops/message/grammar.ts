@@ -3,7 +3,7 @@ import { didYouMean, listed } from '../../dsl/util/near.ts'
 import { shortened } from '../../dsl/util/text.ts'
 
 /** A command, the same on every platform. */
-export type Command =
+export type ChatCommand =
   | {
       readonly kind: 'run' | 'plan'
       readonly runbook: string
@@ -30,7 +30,7 @@ export type Command =
 export type Inputs = Readonly<Record<string, string>>
 
 export type Parsed =
-  | { readonly ok: true; readonly command: Command }
+  | { readonly ok: true; readonly command: ChatCommand }
   /** The message names the error and the correct usage. */
   | { readonly ok: false; readonly message: string }
 
@@ -147,7 +147,7 @@ interface Word {
 function parseOne(
   name: string,
   words: readonly Word[],
-  commandOf: (argument?: string) => Command | undefined,
+  commandOf: (argument?: string) => ChatCommand | undefined,
 ): Parsed {
   const [argument, ...more] = words.filter(({ text, quoted }) => quoted || text.toLowerCase() !== 'on')
   const command = more.length > 0 ? undefined : commandOf(argument?.text)

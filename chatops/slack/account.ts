@@ -4,7 +4,7 @@ import { refusalReasons } from '../core/platform.ts'
 import type { Api } from './api.ts'
 
 /** The ids of the bot and its workspace. */
-export interface Self {
+export interface SlackIdentity {
   readonly team: string
   readonly user: string
   readonly bot: string
@@ -13,7 +13,7 @@ export interface Self {
 const selfSchema = z.object({ team_id: z.string(), user_id: z.string(), bot_id: z.string() })
 
 /** Throws as `Api`. */
-export async function findSelf(api: Api): Promise<Self> {
+export async function findSelf(api: Api): Promise<SlackIdentity> {
   const { team_id, user_id, bot_id } = selfSchema.parse(await api((client) => client.auth.test()))
   return { team: team_id, user: user_id, bot: bot_id }
 }
@@ -21,7 +21,7 @@ export async function findSelf(api: Api): Promise<Self> {
 /** The user of an account, whose id is like `T012/U345`. */
 export const userOf = (account: string): string => account.slice(account.indexOf('/') + 1)
 
-export interface Person {
+export interface SlackUser {
   /** `ChatEvent.by.id`: `T012/U345`. */
   readonly id: string
   readonly bot: boolean
@@ -42,8 +42,8 @@ const userSchema = z.object({
 })
 
 /** Looks people up in Slack, and caches them for a minute. Events do not tell guests from members. Throws as `Api`. */
-export function createPeople(api: Api, self: Self): (user: string) => Promise<Person> {
-  const cache = createCache<Person>(60_000)
+export function createPeople(api: Api, self: SlackIdentity): (user: string) => Promise<SlackUser> {
+  const cache = createCache<SlackUser>(60_000)
   return (user) =>
     cache(user, async () => {
       const { user: info } = userSchema.parse(await api((client) => client.users.info({ user })))
@@ -53,7 +53,7 @@ export function createPeople(api: Api, self: Self): (user: string) => Promise<Pe
 
 type UserInfo = z.infer<typeof userSchema>['user']
 
-function personOf(user: string, info: UserInfo, { team }: Self): Person {
+function personOf(user: string, info: UserInfo, { team }: SlackIdentity): SlackUser {
   // In an organization a person has one home workspace, and may be a member of others.
   const isMember = info.team_id === team || info.enterprise_user?.teams?.includes(team) === true
   const refused = whyRefused(info, isMember)

@@ -1,14 +1,14 @@
 import { App, type Receiver } from '@slack/bolt'
 import { z } from 'zod'
 import type { ChatEvent, PlatformHandlers } from '../core/platform.ts'
-import { formId, heardForm } from './form.ts'
+import { formId, readSubmittedForm } from './form.ts'
 import { type Log, quietLogger } from './log.ts'
-import { heardClick, heardCommand } from './interactions.ts'
-import { type Context, heardIn, messageSchema } from './hear.ts'
+import { readClick, readSlashCommand } from './interactions.ts'
+import { type SlackContext, readEvent, messageSchema } from './hear.ts'
 
 export interface EventOptions {
   readonly receiver: Receiver
-  readonly context: Context
+  readonly context: SlackContext
   readonly handlers: PlatformHandlers
   readonly botToken: string
   readonly apiUrl: string
@@ -38,10 +38,10 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
   })
   app.event(/^(app_mention|message)$/, async ({ event }) => {
     const { channel, message } = messageIn(event)
-    await hear(await heardIn(context, channel, message))
+    await hear(await readEvent(context, channel, message))
   })
   app.command(/^\//, async ({ body, ack }) => {
-    const heard = await heardCommand(context, body)
+    const heard = await readSlashCommand(context, body)
     await hear(heard)
     // The channel sees an accepted command. Only the sender sees why a command was refused.
     await ack(
@@ -49,11 +49,11 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
     )
   })
   app.action({ type: 'block_actions' }, async ({ body, ack }) => {
-    await hear(await heardClick(context, body))
+    await hear(await readClick(context, body))
     await ack()
   })
   app.view({ type: 'view_submission', callback_id: formId }, async ({ body, ack }) => {
-    const submission = await heardForm(context, handlers, body)
+    const submission = await readSubmittedForm(context, handlers, body)
     if (submission.kind === 'invalid') return ack({ response_action: 'errors', errors: submission.errors })
     await hear(submission.heard)
     return ack()

@@ -10,7 +10,7 @@ import {
   type PlatformHandlers,
   refusedFor,
 } from '../core/platform.ts'
-import { type Context, whyRefused } from './hear.ts'
+import { type SlackContext, whyRefused } from './hear.ts'
 
 /** The callback id of the gateway's forms. */
 export const formId = 'quorate_form'
@@ -101,8 +101,8 @@ export type Submission =
   | { readonly kind: 'invalid'; readonly errors: Readonly<Record<string, string>> }
 
 /** Converts a submitted form. The id is that of the view, so a form counts once even if it is submitted again. */
-export async function heardForm(
-  context: Context,
+export async function readSubmittedForm(
+  context: SlackContext,
   handlers: PlatformHandlers,
   body: unknown,
 ): Promise<Submission> {

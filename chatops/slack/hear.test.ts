@@ -133,11 +133,9 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
     world.write(ada, `${me()} next door`, { channel: world.channels.other })
     expect(await bot.hears('as a guest')).toMatchObject({ kind: 'refused', why: 'this account is a guest' })
     expect(await bot.hears('from elsewhere')).toMatchObject({
-      ...{
-        kind: 'refused',
-        by: { id: `T0OTHER/${stranger}` },
-        why: 'this account belongs to another workspace',
-      },
+      kind: 'refused',
+      by: { id: `T0OTHER/${stranger}` },
+      why: 'this account belongs to another workspace',
     })
     expect(await bot.hears('next door')).toMatchObject({
       kind: 'refused',

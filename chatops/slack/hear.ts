@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
 import { isAnswerWord } from '../message/grammar.ts'
-import type { Person, Self } from './account.ts'
+import type { SlackUser, SlackIdentity } from './account.ts'
 
 /** A message, the same in events and in the history: https://docs.slack.dev/reference/events/message. */
 export const messageSchema = z.object({
@@ -19,15 +19,15 @@ export const messageSchema = z.object({
 export type SlackMessage = z.infer<typeof messageSchema>
 
 /** The context in which an event is interpreted. */
-export interface Context {
-  readonly self: Self
+export interface SlackContext {
+  readonly self: SlackIdentity
   readonly channels: readonly string[]
   /**
    * For each channel, the time after which messages count. Slack retries for minutes, and so may deliver messages from
    * before the bot's first start.
    */
   readonly after: Readonly<Record<string, string>>
-  person(user: string): Promise<Person>
+  person(user: string): Promise<SlackUser>
   /** True if the thread's first message is from the bot or mentions it. */
   isOwnThread(channel: string, thread: string): Promise<boolean>
 }
@@ -36,8 +36,8 @@ export interface Context {
  * Converts a message. Returns undefined if the message does not concern the bot. The id is the same for a mention, a
  * message event, a retry and an entry of the history. An edit has an id of its own, and is always refused.
  */
-export async function heardIn(
-  context: Context,
+export async function readEvent(
+  context: SlackContext,
   channel: string,
   message: SlackMessage,
 ): Promise<ChatEvent | undefined> {
@@ -83,10 +83,14 @@ export const threadOf = ({
 const writtenByPeople = new Set(['none', 'file_share', 'thread_broadcast'])
 
 /** The reason to refuse a person in a channel, as a clause; undefined when the event is accepted. */
-export const whyRefused = ({ channels }: Context, { refused }: Person, channel: string): string | undefined =>
+export const whyRefused = (
+  { channels }: SlackContext,
+  { refused }: SlackUser,
+  channel: string,
+): string | undefined =>
   refused ?? (channels.includes(channel) ? undefined : 'QUORATE_SLACK_CHANNELS does not name this channel')
 
-export const mentions = (text: string, { user }: Self): boolean =>
+export const mentions = (text: string, { user }: SlackIdentity): boolean =>
   text.includes(`<@${user}>`) || text.includes(`<@${user}|`) || typedMention.test(text)
 
 /** Slack leaves a name as it is if the person does not choose it from the list. */
@@ -99,7 +103,7 @@ export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
  * Converts a text back to what the person typed. Slack escapes three characters, writes links, people and channels as
  * `<target|label>`, and also turns host names into links. https://docs.slack.dev/messaging/formatting-message-text
  */
-export function readable(text: string, self: Self): string {
+export function readable(text: string, self: SlackIdentity): string {
   return text
     .replace(typedMention, '')
     .replace(/<([^<>|]*)(?:\|([^<>]*))?>/g, (_, target: string, label: string | undefined) => {

@@ -2,9 +2,9 @@ import type { types } from '@slack/bolt'
 import { z } from 'zod'
 import { createCache } from '../core/cache.ts'
 import type { ChatPlace, ChatEvent } from '../core/platform.ts'
-import type { Self } from './account.ts'
+import type { SlackIdentity } from './account.ts'
 import type { Api } from './api.ts'
-import { type Context, heardIn, mentions, messageSchema, type SlackMessage } from './hear.ts'
+import { type SlackContext, readEvent, mentions, messageSchema, type SlackMessage } from './hear.ts'
 
 const cursorSchema = z.record(
   z.string(),
@@ -33,7 +33,7 @@ const PAGE_SIZE = 999
  */
 export async function readMissed(
   api: Api,
-  context: Context,
+  context: SlackContext,
   since: Cursor,
 ): Promise<{ readonly heard: readonly ChatEvent[]; readonly cursor: Cursor }> {
   const found: ChatEvent[] = []
@@ -47,7 +47,7 @@ export async function readMissed(
     if (from === undefined) continue
     const roots = [latest, ...older].flat()
     for (const message of [...roots, ...(await readReplies(api, context.self, channel, roots, from))]) {
-      const heard = message.ts > from ? await heardIn(context, channel, message) : undefined
+      const heard = message.ts > from ? await readEvent(context, channel, message) : undefined
       if (heard !== undefined) found.push(heard)
     }
   }
@@ -64,7 +64,7 @@ function readChannel(api: Api, channel: string, from: string | undefined): Promi
 
 async function readReplies(
   api: Api,
-  self: Self,
+  self: SlackIdentity,
   channel: string,
   roots: readonly SlackMessage[],
   from: string,
@@ -78,11 +78,11 @@ async function readReplies(
 }
 
 /** True if a thread with this first message belongs to the bot. */
-const isOwn = (root: SlackMessage, self: Self): boolean =>
+const isOwn = (root: SlackMessage, self: SlackIdentity): boolean =>
   root.user === self.user || root.bot_id === self.bot || mentions(root.text, self)
 
 /** Checks whether a thread belongs to the bot. Remembers the results. */
-export function createThreadCheck(api: Api, self: Self): Context['isOwnThread'] {
+export function createThreadCheck(api: Api, self: SlackIdentity): SlackContext['isOwnThread'] {
   const cache = createCache<boolean>()
   return (channel, thread) =>
     cache(`${channel}/${thread}`, async () => {
@@ -94,7 +94,7 @@ export function createThreadCheck(api: Api, self: Self): Context['isOwnThread'] 
 /** Finds a message that was posted with this key. */
 export async function findPosted(
   api: Api,
-  self: Self,
+  self: SlackIdentity,
   { room, thread }: ChatPlace,
   key: string,
 ): Promise<string | undefined> {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ChoiceWord, choiceWords } from '../message/message.ts'
 import { type ChatEvent, refusedFor } from '../core/platform.ts'
-import { type Context, msOf, readable, threadOf, whyRefused } from './hear.ts'
+import { type SlackContext, msOf, readable, threadOf, whyRefused } from './hear.ts'
 
 /** https://docs.slack.dev/interactivity/implementing-slash-commands */
 const commandSchema = z.object({
@@ -12,7 +12,7 @@ const commandSchema = z.object({
 })
 
 /** Converts a `/quorate` command. Its id is the trigger id, with which a form can be opened for three seconds. */
-export async function heardCommand(context: Context, body: unknown): Promise<ChatEvent | undefined> {
+export async function readSlashCommand(context: SlackContext, body: unknown): Promise<ChatEvent | undefined> {
   const { text: written, user_id: user, channel_id: room, trigger_id: id } = commandSchema.parse(body)
   const person = await context.person(user)
   if (person.bot) return undefined
@@ -32,7 +32,7 @@ const clickSchema = z.object({
 })
 
 /** Converts a click on one of the bot's buttons. Returns undefined for other buttons. */
-export async function heardClick(context: Context, body: unknown): Promise<ChatEvent | undefined> {
+export async function readClick(context: SlackContext, body: unknown): Promise<ChatEvent | undefined> {
   const click = clickSchema.safeParse(body)
   if (!click.success) return undefined
   const { channel, message, user, trigger_id: id, actions } = click.data

@@ -1,21 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlatformHandlers } from '../core/platform.ts'
 import { retryWhileUnavailable } from '../core/retry.ts'
-import { createPeople, type Self } from './account.ts'
+import { createPeople, type SlackIdentity } from './account.ts'
 import type { Api } from './api.ts'
 import { createApp } from './events.ts'
 import { createThreadCheck, readCursor, readMissed } from './history.ts'
 import { receiveOverHttp } from './http.ts'
 import type { Log } from './log.ts'
-import type { Context } from './hear.ts'
+import type { SlackContext } from './hear.ts'
 import type { SlackSettings } from './settings.ts'
 import { receiveOverSocket } from './socket.ts'
 
-export interface ListenOptions {
+export interface SlackListenOptions {
   readonly settings: SlackSettings
   readonly api: Api
   readonly log: Log
-  self(): Promise<Self>
+  self(): Promise<SlackIdentity>
 }
 
 /**
@@ -24,7 +24,7 @@ export interface ListenOptions {
  * found again.
  */
 export async function listen(
-  { settings, api, log, self: findSelf }: ListenOptions,
+  { settings, api, log, self: findSelf }: SlackListenOptions,
   handlers: PlatformHandlers,
   since: string | undefined,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ export async function listen(
   }
   try {
     const self = await persistently(findSelf)
-    const context: Context = {
+    const context: SlackContext = {
       self,
       channels: settings.channels,
       after: {},

@@ -1,6 +1,6 @@
 import type { Message } from '../message/message.ts'
 import { type Platform, Unavailable } from '../core/platform.ts'
-import { type Self, findSelf } from './account.ts'
+import { type SlackIdentity, findSelf } from './account.ts'
 import { errorCodeOf, openApi } from './api.ts'
 import { render } from './blocks.ts'
 import { modal } from './form.ts'
@@ -13,8 +13,8 @@ import type { SlackSettings } from './settings.ts'
 export function slackPlatform(settings: SlackSettings, write: Log = (line) => console.error(line)): Platform {
   const log = safeLog(write)
   const api = openApi(settings.botToken, settings.apiUrl, log)
-  let known: Self | undefined
-  const self = async (): Promise<Self> => (known ??= await findSelf(api))
+  let known: SlackIdentity | undefined
+  const self = async (): Promise<SlackIdentity> => (known ??= await findSelf(api))
   return {
     name: 'slack',
     // One message a second in a channel, with short bursts, and 50 edits a minute:

@@ -1,5 +1,5 @@
 import { Misconfigured } from '../core/platform.ts'
-import { type Environment, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
+import { type ChatVariables, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
 
 /** The Slack app, and the channels it serves. */
 export interface SlackSettings {
@@ -29,7 +29,7 @@ export interface HttpWay {
  * Reads `QUORATE_SLACK_…`. Each secret may be in a file that `…_FILE` names. Throws `Misconfigured` with a line for
  * each invalid setting.
  */
-export const readSlackSettings = (environment: Environment, read: ReadText): SlackSettings =>
+export const readSlackSettings = (environment: ChatVariables, read: ReadText): SlackSettings =>
   readAll({
     botToken: () => readBotToken(environment, read),
     way: () => readWay(environment, read),
@@ -37,7 +37,7 @@ export const readSlackSettings = (environment: Environment, read: ReadText): Sla
     apiUrl: () => readApiUrl(environment),
   })
 
-function readBotToken(environment: Environment, read: ReadText): string {
+function readBotToken(environment: ChatVariables, read: ReadText): string {
   const token = secret(environment, 'QUORATE_SLACK_BOT_TOKEN', read)
   if (token?.startsWith('xoxb-')) return token
   throw new Misconfigured(
@@ -45,7 +45,7 @@ function readBotToken(environment: Environment, read: ReadText): string {
   )
 }
 
-function readWay(environment: Environment, read: ReadText): SocketWay | HttpWay {
+function readWay(environment: ChatVariables, read: ReadText): SocketWay | HttpWay {
   const appToken = secret(environment, 'QUORATE_SLACK_APP_TOKEN', read)
   const signingSecret = secret(environment, 'QUORATE_SLACK_SIGNING_SECRET', read)
   if (appToken !== undefined && signingSecret !== undefined)
@@ -73,7 +73,7 @@ function readListen(setting: string | undefined): { readonly host: string; reado
   )
 }
 
-function readChannels({ QUORATE_SLACK_CHANNELS: setting }: Environment): readonly string[] {
+function readChannels({ QUORATE_SLACK_CHANNELS: setting }: ChatVariables): readonly string[] {
   const channels = words(setting)
   if (channels.length === 0)
     throw new Misconfigured(
@@ -86,7 +86,7 @@ function readChannels({ QUORATE_SLACK_CHANNELS: setting }: Environment): readonl
   )
 }
 
-function readApiUrl({ QUORATE_SLACK_API: setting }: Environment): string {
+function readApiUrl({ QUORATE_SLACK_API: setting }: ChatVariables): string {
   if (setting === undefined || setting === '') return 'https://slack.com/api/'
   const url = safeAddress(setting)
   if (url !== undefined) return url.href.endsWith('/') ? url.href : `${url.href}/`

@@ -1,5 +1,5 @@
 import type { ActionSpec } from '../../dsl/program/action-spec.ts'
-import { allActions } from '../action-specs.ts'
+import { loadActions } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { roomIn, table } from '../view/table.ts'
@@ -12,7 +12,7 @@ export const actions: Command = {
   flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
-    const { catalogue, problems } = await allActions(environment)
+    const { catalogue, problems } = await loadActions(environment)
     problems.forEach((problem) => terminal.err(problem))
     const all = [...catalogue.values()].toSorted((left, right) => (left.name < right.name ? -1 : 1))
     const [name] = positionals

@@ -4,7 +4,7 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import type { RunbookFound } from '../../worker/runbooks.ts'
 import { type Command, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { localRunbooks } from '../files/runbook-files.ts'
+import { loadLocalRunbooks } from '../files/runbook-files.ts'
 
 /** Each page contains this text. Only such pages are overwritten. */
 const madeBy = '`quorate docs`'
@@ -24,7 +24,7 @@ the given directories. The command overwrites only its own pages.`,
     const { referencePages } = await import('../../dsl/pages/reference.ts')
     for (const directory of positionals)
       if (!existsSync(directory)) throw new UsageError(`There is no directory ${directory}.`)
-    const found = await localRunbooks(environment, positionals)
+    const found = await loadLocalRunbooks(environment, positionals)
     const out = flags.text('out') ?? 'runbook-docs'
     const pages = referencePages({
       actions: [...catalogue.values()],

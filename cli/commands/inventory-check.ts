@@ -20,20 +20,20 @@ something differs, 2 that the file is invalid.`,
     const clusters = chosen(inventory, positionals[0])
     const { createEnvironment } = await import('../../activities/environment.ts')
     const { checkInventory } = await import('../../activities/etcd/check/check.ts')
-    const { describeRoutes, routesOf } = await import('../../activities/etcd/check/routes.ts')
+    const { describeRoutes, findRoutes } = await import('../../activities/etcd/check/routes.ts')
     const { unrecorded } = await import('../../activities/engine/action/record.ts')
-    const { leaving } = await import('../../activities/common/redact/leaving.ts')
+    const { withRedaction } = await import('../../activities/common/redact/leaving.ts')
     const actionEnvironment = createEnvironment({
       loadInventory: () => Promise.resolve(inventory),
       record: unrecorded,
     })
     try {
       const differences = (
-        await leaving(() =>
+        await withRedaction(() =>
           Promise.all(clusters.map((cluster) => checkInventory(actionEnvironment, cluster))),
         )
       ).flat()
-      const routes = (await Promise.all(clusters.map((name) => routesOf(actionEnvironment, name)))).flat()
+      const routes = (await Promise.all(clusters.map((name) => findRoutes(actionEnvironment, name)))).flat()
       if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
       if (flags.on('json'))
         terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes }, null, 2))

@@ -9,7 +9,7 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import type { FoundCertificate } from '../files/copied-certificate.ts'
 import type { PresentInventory } from '../files/discovered-inventory.ts'
 import { setting } from '../setting.ts'
-import type { confirmed } from '../view/question.ts'
+import type { askToConfirm } from '../view/question.ts'
 
 export const inventoryDiscover: Command = {
   name: 'inventory discover',
@@ -41,12 +41,12 @@ everything else that the inventory has. Without a terminal it writes only with -
     const file = resolve(
       flags.text('inventory') ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
     )
-    const { presentInventory } = await import('../files/discovered-inventory.ts')
+    const { readPresentInventory } = await import('../files/discovered-inventory.ts')
     const { discover } = await import('../../activities/etcd/discover/discover.ts')
     const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
     const { ensureKnownHosts } = await import('../files/known-hosts-file.ts')
     const { sshGiven } = await import('../files/ssh-given.ts')
-    const present = await presentInventory(file)
+    const present = await readPresentInventory(file)
     const { ssh, shown } = sshGiven(flags, file, present.content)
     await ensureKnownHosts(ssh.knownHosts ?? join(homedir(), '.ssh/known_hosts'))
     const discovery = await discover({
@@ -158,9 +158,18 @@ const jsonOf = (
   { values, remarks }: OpenDiscovery,
   written: boolean,
 ) => ({
-  ...{ inventory: file, differs, written, found, values, remarks },
+  inventory: file,
+  differs,
+  written,
+  found,
+  values,
+  remarks,
   certificates: certificates.map(({ cluster, tls, host, ca, own }) => ({
-    ...{ cluster, host, ca, ...(own && { cert: own.cert, key: own.key }), to: tls },
+    cluster,
+    host,
+    ca,
+    ...(own && { cert: own.cert, key: own.key }),
+    to: tls,
   })),
   text,
 })
@@ -191,5 +200,5 @@ const withTls = (found: FoundInventory, certificates: readonly FoundCertificate[
 })
 
 /** Loaded only for a question, because the keys of a terminal come with the view of runs. */
-const asks = async (...question: Parameters<typeof confirmed>): Promise<boolean> =>
-  (await import('../view/question.ts')).confirmed(...question)
+const asks = async (...question: Parameters<typeof askToConfirm>): Promise<boolean> =>
+  (await import('../view/question.ts')).askToConfirm(...question)

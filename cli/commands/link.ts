@@ -6,7 +6,7 @@ import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
-import { localRunbook } from '../files/runbook-files.ts'
+import { loadLocalRunbook } from '../files/runbook-files.ts'
 
 export const link: Command = {
   name: 'link',
@@ -22,7 +22,7 @@ The address of the UI is $QUORATE_TEMPORAL_UI, else that of \`quorate up\` or of
     const { positionals, flags, terminal, environment } = invocation
     const [name = ''] = positionals
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
-    const { names } = await localRunbook(name, environment)
+    const { names } = await loadLocalRunbook(name, environment)
     const isRunbook = names.includes(name)
     if (isRunbook && Object.keys(inputs).length > 0) await requireValidInputs(name, inputs, environment)
     return withConnection(invocation, async (connection) => {

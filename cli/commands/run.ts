@@ -2,7 +2,7 @@ import { overridable, whyNotOverride } from '../../dsl/policy/guards.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { whoAsks, withConnection } from '../connection.ts'
 import { inputFlags } from '../files/read-inputs.ts'
-import { whatToRun } from '../files/what-to-run.ts'
+import { readRunRequest } from '../files/what-to-run.ts'
 import { afterStart, keysHelp, startFlags } from '../follow-run.ts'
 
 export const run: Command = {
@@ -34,7 +34,7 @@ ${keysHelp}`,
   positionals: { min: 0, max: 1 },
   async run(invocation) {
     const { flags, environment } = invocation
-    const { runbook, inputs: given, hash, plan } = await whatToRun(invocation)
+    const { runbook, inputs: given, hash, plan } = await readRunRequest(invocation)
     const cluster = typeof given['cluster'] === 'string' ? given['cluster'] : undefined
     const reason = flags.text('reason')
     const probe = probeAsked(flags)

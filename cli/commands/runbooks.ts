@@ -1,7 +1,7 @@
 import type { InputSpec, Program } from '../../dsl/program/program.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { localRunbooks } from '../files/runbook-files.ts'
+import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
 import { plainLine } from '../view/terminal.ts'
@@ -16,7 +16,7 @@ export const runbooks: Command = {
   flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
-    const found = await localRunbooks(environment)
+    const found = await loadLocalRunbooks(environment)
     const programs = found.flatMap(({ compiled }) => (compiled.ok ? [compiled.value] : []))
     const broken = found.filter(({ compiled }) => !compiled.ok).map(({ file }) => file)
     const [name] = positionals

@@ -1,15 +1,15 @@
 import type { Catalogue, JsonSchema } from '../../dsl/program/action-spec.ts'
-import { actionSpecs } from '../action-specs.ts'
+import { loadActionSpecs } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { localRunbooks } from '../files/runbook-files.ts'
+import { loadLocalRunbooks } from '../files/runbook-files.ts'
 
 type SchemaOf = (catalogue: Catalogue, environment: NodeJS.ProcessEnv) => Promise<JsonSchema>
 
 const schemas: Readonly<Record<string, SchemaOf>> = {
   runbook: async (catalogue, environment) => {
     const { runbookJsonSchema } = await import('../../dsl/pages/json-schema.ts')
-    const found = await localRunbooks(environment)
+    const found = await loadLocalRunbooks(environment)
     const programs = found.flatMap(({ compiled }) => (compiled.ok ? [compiled.value] : []))
     return runbookJsonSchema(catalogue, programs)
   },
@@ -35,7 +35,7 @@ export const schema: Command = {
     const [kind = 'runbook'] = positionals
     const schemaOf = Object.hasOwn(schemas, kind) ? schemas[kind] : undefined
     if (schemaOf === undefined) throw unknownName('schema', kind, names)
-    const catalogue = await actionSpecs(environment)
+    const catalogue = await loadActionSpecs(environment)
     terminal.out(JSON.stringify(await schemaOf(catalogue, environment), null, 2))
     return exitCodes.done
   },

@@ -1,11 +1,11 @@
-import type { KeySpaceHash, MemberStatus } from '../../lab/etcd-client.ts'
+import type { KeySpaceHash, LabMemberStatus } from '../../lab/etcd-client.ts'
 
 /** The state of the cluster. Each member was asked separately. */
-export interface ClusterState {
+export interface DemoClusterState {
   /** The number of keys, from the member that moves. */
   readonly keys: number
   /** The status of the member that moves. */
-  readonly member: MemberStatus
+  readonly member: LabMemberStatus
   /** Each member's hash of all keys, by endpoint. */
   readonly hashes: Readonly<Record<string, KeySpaceHash>>
   /** Each member's hash of the data from before the move, by endpoint. */

@@ -1,6 +1,6 @@
 import { createEtcdClient, type EtcdClient, type KeySpaceHash } from '../../lab/etcd-client.ts'
 import type { StackLab } from '../stack-lab.ts'
-import type { ClusterState } from './cluster-state.ts'
+import type { DemoClusterState } from './cluster-state.ts'
 
 export function endpointOf(lab: StackLab, host: string): string {
   const { address, clientPort } = lab.host(host)
@@ -15,7 +15,7 @@ export async function lookAt(
   members: readonly string[],
   moving: string,
   earlierRevision?: number,
-): Promise<ClusterState> {
+): Promise<DemoClusterState> {
   const clients = new Map(members.map((endpoint) => [endpoint, createEtcdClient(endpoint)]))
   try {
     const client = clients.get(moving)

@@ -1,17 +1,17 @@
 import { describe, expect, test } from '@jest/globals'
 import type { KeySpaceHash } from '../../lab/etcd-client.ts'
 import { type DemoFigures, findings, reportText } from './report.ts'
-import { allEqual, type ClusterState } from './cluster-state.ts'
+import { allEqual, type DemoClusterState } from './cluster-state.ts'
 
 const hash = (value: number, revision = 100): KeySpaceHash => ({ hash: value, revision, compactRevision: 0 })
 const member = { memberId: 'a1', clusterId: 'c1', leader: 'a1', version: '3.6.16', revision: 100 }
-const before: ClusterState = {
+const before: DemoClusterState = {
   keys: 20_000,
   member,
   hashes: { old: hash(7), h1: hash(7) },
   hashesThen: { old: hash(7), h1: hash(7) },
 }
-const after: ClusterState = {
+const after: DemoClusterState = {
   keys: 20_500,
   member: { ...member, revision: 600 },
   hashes: { new: hash(9, 600), h1: hash(9, 600) },

@@ -1,10 +1,10 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DowntimeFigures } from '../../lab/downtime.ts'
-import type { Verification, WriterFigures } from '../../lab/writer.ts'
+import type { WritesVerification, WriterFigures } from '../../lab/writer.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { phaseWords } from '../../client/phase-words.ts'
 import { styled } from '../view/terminal.ts'
-import { allEqual, type ClusterState, hashText } from './cluster-state.ts'
+import { allEqual, type DemoClusterState, hashText } from './cluster-state.ts'
 
 /** The measurements of the demo. If one is missing, the demo has failed. */
 export interface DemoFigures {
@@ -14,10 +14,10 @@ export interface DemoFigures {
   readonly to: string
   readonly keysWritten: number
   readonly run?: RunSnapshot
-  readonly before: ClusterState
-  readonly after?: ClusterState
+  readonly before: DemoClusterState
+  readonly after?: DemoClusterState
   readonly writer: WriterFigures
-  readonly verification?: Verification
+  readonly verification?: WritesVerification
   readonly downtime: DowntimeFigures
   readonly newEndpoint: string
   /** True if etcd still runs on the old host. */
@@ -27,14 +27,14 @@ export interface DemoFigures {
   readonly record: string
 }
 
-export interface Finding {
+export interface DemoFinding {
   readonly held: boolean
   readonly name: string
   readonly text: string
 }
 
 /** Returns the checks of the demo with their measurements. The demo succeeds if all of them hold. */
-export function findings(figures: DemoFigures): readonly Finding[] {
+export function findings(figures: DemoFigures): readonly DemoFinding[] {
   const {
     run,
     before,
@@ -134,7 +134,7 @@ export function reportJson(figures: DemoFigures): object {
 }
 
 /** Returns true if all members have the same hash for the data from before the move, before it and afterwards. */
-function sameThen(before: ClusterState, after: ClusterState): boolean {
+function sameThen(before: DemoClusterState, after: DemoClusterState): boolean {
   return allEqual({ ...prefixed('before', before.hashes), ...prefixed('after', after.hashesThen) })
 }
 

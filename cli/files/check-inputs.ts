@@ -5,7 +5,7 @@ import { nearest } from '../../dsl/util/near.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'
-import { localRunbook } from './runbook-files.ts'
+import { loadLocalRunbook } from './runbook-files.ts'
 
 /** Checks the inputs if the runbook is known here, and returns the runbook. Throws `UsageError` with all problems. */
 export async function requireValidInputs(
@@ -25,7 +25,7 @@ export async function requireValidInputs(
  * inputs then. Throws `UsageError` if the name looks like a misspelt one.
  */
 async function localProgram(name: string, environment: NodeJS.ProcessEnv): Promise<Program | undefined> {
-  const { found, names, texts } = await localRunbook(name, environment)
+  const { found, names, texts } = await loadLocalRunbook(name, environment)
   if (found?.compiled.ok === true) return found.compiled.value
   if (found?.compiled.ok === false) throw new UsageError(printProblems(found.compiled.problems, texts))
   const near = nearest(name, names)

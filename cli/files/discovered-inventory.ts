@@ -24,7 +24,7 @@ export interface PresentInventory {
 }
 
 /** Reads an inventory. Throws `InputError` if the file exists and has errors. */
-export async function presentInventory(file: string): Promise<PresentInventory> {
+export async function readPresentInventory(file: string): Promise<PresentInventory> {
   if (!existsSync(file)) return { file, inventory: { hosts: {}, clusters: {} } }
   const inventory = await loadInventory(file)
   const text = await readText(file)

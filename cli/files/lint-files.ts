@@ -7,7 +7,7 @@ import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
-import { actionSpecs } from '../action-specs.ts'
+import { loadActionSpecs } from '../action-specs.ts'
 import { type FileKind, kindOf } from './file-kind.ts'
 import { type CompileFiles, filesCompiler } from './runbook-files.ts'
 import { loadTests } from './test-files.ts'
@@ -35,7 +35,7 @@ export async function lintFiles(
     const read = kind === 'action' ? readOwnAction(path, text) : undefined
     return read?.ok === true ? [[read.value.spec.name, read.value.spec] as const] : []
   })
-  const catalogue = new Map([...(await actionSpecs(environment)), ...beside])
+  const catalogue = new Map([...(await loadActionSpecs(environment)), ...beside])
   const readers: Readonly<Partial<Record<FileKind, (path: string, text: string) => Checked<unknown>>>> = {
     action: readOwnAction,
     kind: (path, text) => readOwnKind(path, text, catalogue),

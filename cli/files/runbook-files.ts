@@ -1,16 +1,16 @@
 import { dirname, resolve } from 'node:path'
-import { actionSpecs } from '../action-specs.ts'
+import { loadActionSpecs } from '../action-specs.ts'
 import { directoriesIn } from './directories-in.ts'
 import { joinedUp } from '../home.ts'
 import type { Library } from '../../dsl/compile/compiler.ts'
-import type { RunbookFound, RunbookSource } from '../../worker/runbooks.ts'
+import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks.ts'
 
 /** Finds the runbooks of the package, of `QUORATE_RUNBOOKS` and of more directories, and compiles them. */
-export async function localRunbooks(
+export async function loadLocalRunbooks(
   environment: NodeJS.ProcessEnv,
   more: readonly string[] = [],
 ): Promise<readonly RunbookFound[]> {
-  const catalogue = await actionSpecs(environment)
+  const catalogue = await loadActionSpecs(environment)
   const { findRunbooks } = await import('../../worker/runbooks.ts')
   const directories = [...(await directoriesOf(environment)), ...more.map((directory) => resolve(directory))]
   return findRunbooks(directories, catalogue)
@@ -20,7 +20,7 @@ export async function localRunbooks(
 export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<readonly RunbookFound[]> {
   let cache: { readonly key: string; readonly found: readonly RunbookFound[] } | undefined
   return async () => {
-    const catalogue = await actionSpecs(environment)
+    const catalogue = await loadActionSpecs(environment)
     const { compiled, libraryOf, readRunbooks } = await import('../../worker/runbooks.ts')
     const sources = await readRunbooks(await directoriesOf(environment))
     const key = JSON.stringify(sources)
@@ -32,7 +32,7 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
 }
 
 /** Finds and compiles one runbook. Also returns the names of all runbooks, to suggest one for a misspelt name. */
-export async function localRunbook(
+export async function loadLocalRunbook(
   name: string,
   environment: NodeJS.ProcessEnv,
 ): Promise<{
@@ -40,7 +40,7 @@ export async function localRunbook(
   readonly names: readonly string[]
   readonly texts: ReadonlyMap<string, string>
 }> {
-  const catalogue = await actionSpecs(environment)
+  const catalogue = await loadActionSpecs(environment)
   const { compiled, libraryOf, readRunbooks, textsOf } = await import('../../worker/runbooks.ts')
   const sources = await readRunbooks(await directoriesOf(environment))
   const source = sources.find((source) => source.name === name)
@@ -64,12 +64,12 @@ export type CompileFiles = (paths: readonly string[]) => Promise<CompiledFiles>
  * finds. The function caches the files that it has read, and throws when a file cannot be read.
  */
 export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
-  let everywhere: readonly RunbookSource[] | undefined
+  let everywhere: readonly RunbookOnDisk[] | undefined
   // By directory. The files in a directory share its runbooks.
-  const beside = new Map<string, { readonly sources: readonly RunbookSource[]; readonly library: Library }>()
+  const beside = new Map<string, { readonly sources: readonly RunbookOnDisk[]; readonly library: Library }>()
   const found = new Map<string, RunbookFound>()
   return async (paths) => {
-    const catalogue = await actionSpecs(environment)
+    const catalogue = await loadActionSpecs(environment)
     const { compiled, libraryOf, readRunbook, readRunbooks, textsOf } =
       await import('../../worker/runbooks.ts')
     const all = (everywhere ??= await readRunbooks(await directoriesOf(environment)))

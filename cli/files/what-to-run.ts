@@ -14,7 +14,7 @@ interface WhatToRun {
 }
 
 /** Returns the runbook and its checked inputs, from the command line or from `--plan`. Throws `UsageError`. */
-export async function whatToRun({ positionals, flags, environment }: Invocation): Promise<WhatToRun> {
+export async function readRunRequest({ positionals, flags, environment }: Invocation): Promise<WhatToRun> {
   const [runbook] = positionals
   const file = flags.text('plan')
   const inputs = readInputs(flags.texts('input'), flags.text('cluster'))

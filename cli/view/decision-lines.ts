@@ -9,7 +9,7 @@ export function decisionLines(
   { entries, leftOut }: RunEvidence,
   { columns, colour }: LineOptions,
 ): readonly string[] {
-  const shown = entries.flatMap((entry) => textOf(entry, entries))
+  const shown = entries.flatMap((entry) => entryLines(entry, entries))
   if (shown.length === 0) return []
   return [
     '',
@@ -29,7 +29,7 @@ interface Shown {
   readonly refused: boolean
 }
 
-function textOf(entry: EvidenceEntry, all: readonly EvidenceEntry[]): readonly Shown[] {
+function entryLines(entry: EvidenceEntry, all: readonly EvidenceEntry[]): readonly Shown[] {
   switch (entry.kind) {
     case 'asked':
       return []

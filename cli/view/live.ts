@@ -2,12 +2,12 @@ import type { RunSnapshot } from '../../client/run.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateAnswer, UpdateArgument } from '../../workflows/contract/run-api.ts'
 import {
-  type Effect,
+  type PromptEffect,
   forPerson,
   idle,
   keysIn,
   press,
-  type Person,
+  type PromptUser,
   type Prompt,
   type Said,
   withRun,
@@ -27,7 +27,7 @@ export interface Controls {
   /** Ends the view. The run continues. */
   leave(): void
   /** The person at the keyboard, and whether they sign. Only their decisions are offered. */
-  readonly person?: Person
+  readonly person?: PromptUser
 }
 
 /**
@@ -75,14 +75,14 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
     const fits = lines.slice(-Math.max(1, rows - 1)).map((line) => fittedStyled(line, columns))
     screen.draw(fits, columns)
   }
-  const send = async ({ choice, comment }: Extract<Effect, { kind: 'decide' }>): Promise<void> => {
+  const send = async ({ choice, comment }: Extract<PromptEffect, { kind: 'decide' }>): Promise<void> => {
     if (controls === undefined) return
     const text = choice.types === undefined ? { comment } : { typed: comment }
     const argument = { ...choice.bound, ...(comment === '' ? {} : text) }
     setPrompt({ kind: 'idle', said: await answerTo(() => controls.decide(choice.decision, argument)) })
     draw()
   }
-  const act = (effect: Effect): void => {
+  const act = (effect: PromptEffect): void => {
     if (effect.kind === 'leave') controls?.leave()
     else void send(effect)
   }

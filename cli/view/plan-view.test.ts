@@ -32,14 +32,12 @@ test('durations and sizes of inputs read as people write them', () => {
 })
 
 const plan: Plan = {
-  ...{
-    format: 1,
-    runbook: 'stop-one',
-    title: 'Stop one',
-    hash: 'h',
-    given: {},
-    inputs: { cluster: 'demo', member: 'm2' },
-  },
+  format: 1,
+  runbook: 'stop-one',
+  title: 'Stop one',
+  hash: 'h',
+  given: {},
+  inputs: { cluster: 'demo', member: 'm2' },
   effect: 'disrupt',
   by: 'ada',
   madeMs: 1,
@@ -69,13 +67,11 @@ const plan: Plan = {
     }),
   ],
   membership: {
-    ...{
-      before: model,
-      after: model,
-      differences: [],
-      unsure: [],
-      standing: { voters: 3, up: 3, margin: 1 },
-    },
+    before: model,
+    after: model,
+    differences: [],
+    unsure: [],
+    standing: { voters: 3, up: 3, margin: 1 },
     lowest: { voters: 3, up: 2, margin: 0, summary: 'm2: stop etcd' },
   },
   approvals: [{ step: 'a', summary: 'consent', message: 'Really?' }],

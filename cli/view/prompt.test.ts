@@ -2,7 +2,16 @@ import { describe, expect, test } from '@jest/globals'
 import type { RunSnapshot } from '../../client/run.ts'
 import type { Offered } from '../../workflows/contract/run-api.ts'
 import type { RunView, Waiting } from '../../workflows/contract/ports.ts'
-import { type Effect, idle, type Key, keysIn, offeredKeys, press, type Prompt, withRun } from './prompt.ts'
+import {
+  type PromptEffect,
+  idle,
+  type Key,
+  keysIn,
+  offeredKeys,
+  press,
+  type Prompt,
+  withRun,
+} from './prompt.ts'
 import { promptLines } from './view-prompt.ts'
 
 const waiting: Waiting = {
@@ -46,7 +55,7 @@ function run(decisions: Offered = failed, view: Partial<RunView> = { waiting }):
 
 /** Where so many keys lead, and what they had done on the way. */
 function pressed(keys: readonly Key[], on: RunSnapshot = run()) {
-  const effects: Effect[] = []
+  const effects: PromptEffect[] = []
   const prompt = keys.reduce<Prompt>((now, key) => {
     const turn = press(now, key, on)
     if (turn.effect) effects.push(turn.effect)

@@ -8,10 +8,10 @@ import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 export type Prompt =
   | { readonly kind: 'idle'; readonly said?: Said }
   /** The person types an optional comment. */
-  | { readonly kind: 'typing'; readonly choice: Choice; readonly text: string }
+  | { readonly kind: 'typing'; readonly choice: PromptChoice; readonly text: string }
   /** The person confirms a decision that is hard to undo. */
-  | { readonly kind: 'confirming'; readonly choice: Choice; readonly text: string }
-  | { readonly kind: 'sending'; readonly choice: Choice }
+  | { readonly kind: 'confirming'; readonly choice: PromptChoice; readonly text: string }
+  | { readonly kind: 'sending'; readonly choice: PromptChoice }
 
 export interface Said {
   readonly text: string
@@ -19,7 +19,7 @@ export interface Said {
 }
 
 /** A decision, and the question that the person saw when they began. */
-export interface Choice {
+export interface PromptChoice {
   readonly decision: UpdateName
   readonly bound: Pick<UpdateArgument, 'step' | 'ask' | 'hash'>
   /** The step in the prompt. */
@@ -30,12 +30,13 @@ export interface Choice {
   readonly types?: string
 }
 
-export type Effect =
-  { readonly kind: 'decide'; readonly choice: Choice; readonly comment: string } | { readonly kind: 'leave' }
+export type PromptEffect =
+  | { readonly kind: 'decide'; readonly choice: PromptChoice; readonly comment: string }
+  | { readonly kind: 'leave' }
 
-export interface Turn {
+export interface PromptUpdate {
   readonly prompt: Prompt
-  readonly effect?: Effect
+  readonly effect?: PromptEffect
 }
 
 /** A key from `keysIn`: a printable character, or a name such as `enter`. */
@@ -75,13 +76,13 @@ export function offeredKeys({ open, status }: RunSnapshot): readonly (readonly [
   )
 }
 
-export interface Person {
+export interface PromptUser {
   readonly name: string
   readonly signs: boolean
 }
 
 /** Returns the run with only the decisions on offer that its policy allows this person. */
-export function forPerson(run: RunSnapshot, person: Person | undefined): RunSnapshot {
+export function forPerson(run: RunSnapshot, person: PromptUser | undefined): RunSnapshot {
   const { status } = run
   const { waiting } = status?.view ?? {}
   if (person === undefined || status?.decisions === undefined || waiting === undefined) return run
@@ -100,7 +101,7 @@ export function forPerson(run: RunSnapshot, person: Person | undefined): RunSnap
 }
 
 /** Returns the next prompt and the effect of a key. */
-export function press(prompt: Prompt, key: Key, run: RunSnapshot): Turn {
+export function press(prompt: Prompt, key: Key, run: RunSnapshot): PromptUpdate {
   if (key === 'ctrl-c') return { prompt: idle, effect: { kind: 'leave' } }
   switch (prompt.kind) {
     case 'idle':
@@ -158,7 +159,7 @@ const named: Readonly<Record<string, Key>> = {
   '\b': 'backspace',
 }
 
-function chosen(key: Key, run: RunSnapshot): Turn {
+function chosen(key: Key, run: RunSnapshot): PromptUpdate {
   const letter = key.toLowerCase()
   if (letter === 'q') return { prompt: idle, effect: { kind: 'leave' } }
   const names = letters[letter] ?? []
@@ -181,13 +182,13 @@ function notOffered(name: UpdateName, { status }: RunSnapshot): Said {
 }
 
 /** Starts a decision. `resume` is sent at once. For all others the person can type a comment first. */
-function begun(decision: UpdateName, run: RunSnapshot): Turn {
+function begun(decision: UpdateName, run: RunSnapshot): PromptUpdate {
   const choice = choiceOf(decision, run)
   if (decision === 'resume') return sent(choice, '')
   return { prompt: { kind: 'typing', choice, text: '' } }
 }
 
-function choiceOf(decision: UpdateName, run: RunSnapshot): Choice {
+function choiceOf(decision: UpdateName, run: RunSnapshot): PromptChoice {
   const { waiting } = run.status?.view ?? {}
   const types = decision === 'confirm' ? waiting?.approval?.typed : undefined
   const about = ofRun(decision) ? '' : `“${waiting?.failure.summary ?? ''}”`
@@ -221,13 +222,13 @@ function consequenceOf(decision: UpdateName, takesBack: readonly string[]): stri
   }
 }
 
-function boundNow(decision: UpdateName, { status }: RunSnapshot): Choice['bound'] {
+function boundNow(decision: UpdateName, { status }: RunSnapshot): PromptChoice['bound'] {
   return ofRun(decision) ? {} : boundTo(status)
 }
 
 const ofRun = (decision: UpdateName): boolean => decision === 'pause' || decision === 'resume'
 
-function typed(prompt: Extract<Prompt, { kind: 'typing' }>, key: Key): Turn {
+function typed(prompt: Extract<Prompt, { kind: 'typing' }>, key: Key): PromptUpdate {
   const { choice, text } = prompt
   switch (key) {
     case 'escape':
@@ -244,14 +245,14 @@ function typed(prompt: Extract<Prompt, { kind: 'typing' }>, key: Key): Turn {
   }
 }
 
-function confirmed(prompt: Extract<Prompt, { kind: 'confirming' }>, key: Key): Turn {
+function confirmed(prompt: Extract<Prompt, { kind: 'confirming' }>, key: Key): PromptUpdate {
   if (key.toLowerCase() === 'y') return sent(prompt.choice, prompt.text)
   if (key.toLowerCase() === 'n' || key === 'escape' || key === 'enter')
     return { prompt: { kind: 'idle', said: { text: 'Nothing was decided.', bad: false } } }
   return { prompt }
 }
 
-const sent = (choice: Choice, comment: string): Turn => ({
+const sent = (choice: PromptChoice, comment: string): PromptUpdate => ({
   prompt: { kind: 'sending', choice },
   effect: { kind: 'decide', choice, comment },
 })

@@ -3,7 +3,7 @@ import { keysIn } from './prompt.ts'
 import type { Terminal } from './terminal.ts'
 
 /** Asks a question that only `y` answers with yes. Without a keyboard the answer is no. Ctrl-C ends the command. */
-export async function confirmed({ keys, write, out }: Terminal, question: string): Promise<boolean> {
+export async function askToConfirm({ keys, write, out }: Terminal, question: string): Promise<boolean> {
   if (keys === undefined) return false
   write(`${question} [y/N] `)
   const key = await new Promise<string>((resolve) => {

@@ -57,12 +57,10 @@ function watch(
   const child = spawn('script', ['-qefc', inner, '/dev/null'], {
     env: {
       ...process.env,
-      ...{
-        TERM: 'xterm',
-        TEMPORAL_ADDRESS: world.env.address,
-        QUORATE_BY: 'ann@desk',
-        QUORATE_HOME: directory,
-      },
+      TERM: 'xterm',
+      TEMPORAL_ADDRESS: world.env.address,
+      QUORATE_BY: 'ann@desk',
+      QUORATE_HOME: directory,
       ...environment,
     },
     stdio: ['pipe', 'pipe', 'inherit'],

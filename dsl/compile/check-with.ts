@@ -7,7 +7,7 @@ import type { ProblemDetails, Range } from '../yaml/source.ts'
 import { typeText, type Type } from '../expression/types.ts'
 import { entryOf } from '../yaml/yaml-node.ts'
 
-export interface Finding {
+export interface InputFinding {
   readonly range: Range
   readonly complaint: ProblemDetails
 }
@@ -21,7 +21,7 @@ export function findingsIn(
   compiled: CompiledTemplate,
   root: JsonSchema,
   schema: JsonSchema = root,
-): readonly Finding[] {
+): readonly InputFinding[] {
   if (compiled.broken === true) return []
   const { literal } = schema
   if (typeof literal === 'string' && compiled.template.kind !== 'literal')
@@ -39,12 +39,12 @@ export function findingsIn(
 }
 
 /** The findings of the option that fits best. */
-function fewest(findings: readonly (readonly Finding[])[]): readonly Finding[] {
+function fewest(findings: readonly (readonly InputFinding[])[]): readonly InputFinding[] {
   const [first = [], ...others] = findings
   return others.reduce((best, next) => (next.length < best.length ? next : best), first)
 }
 
-function inMap(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema): readonly Finding[] {
+function inMap(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema): readonly InputFinding[] {
   const { node, entries = new Map<string, CompiledTemplate>() } = compiled
   if (!accepts(schema, 'object')) return [wrongType(compiled, schema)]
   const properties = recordOf(schema['properties'])
@@ -72,7 +72,7 @@ function missingKeys(
   { node }: CompiledTemplate,
   schema: JsonSchema,
   entries: ReadonlyMap<string, unknown>,
-): readonly Finding[] {
+): readonly InputFinding[] {
   const { start } = node.range
   return requiredKeys(schema)
     .filter((key) => !entries.has(key))
@@ -86,7 +86,7 @@ function missingKeys(
     })
 }
 
-function inList(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema): readonly Finding[] {
+function inList(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema): readonly InputFinding[] {
   if (!accepts(schema, 'array')) return [wrongType(compiled, schema)]
   const { items = [] } = compiled
   const inside = items.flatMap((item) => findingsIn(item, root, recordOf(schema['items'])))
@@ -103,7 +103,7 @@ function accepts(schema: JsonSchema, type: string): boolean {
     : declared === type
 }
 
-function wrongType({ node, type }: CompiledTemplate, schema: JsonSchema): Finding {
+function wrongType({ node, type }: CompiledTemplate, schema: JsonSchema): InputFinding {
   const message = `This must be ${schemaText(schema)}, not ${typeText(type)}.`
   return { range: node.range, complaint: { code: 'WRONG_TYPE', message, hint: conversion(type, schema) } }
 }
@@ -127,11 +127,11 @@ function shown(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-function wrongValue({ node }: CompiledTemplate, message: string, hint?: string): Finding {
+function wrongValue({ node }: CompiledTemplate, message: string, hint?: string): InputFinding {
   return { range: node.range, complaint: { code: 'WRONG_VALUE', message, hint } }
 }
 
-function inValue(compiled: CompiledTemplate, schema: JsonSchema, value: Json): readonly Finding[] {
+function inValue(compiled: CompiledTemplate, schema: JsonSchema, value: Json): readonly InputFinding[] {
   const choices = schema['const'] !== undefined ? [schema['const']] : schema['enum']
   if (Array.isArray(choices)) {
     if (choices.includes(value)) return []

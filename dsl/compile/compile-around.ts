@@ -3,7 +3,7 @@ import type { ActionSpec } from '../program/action-spec.ts'
 import type { BlockContext, TypeScope } from './compiler.ts'
 import type { Step } from '../program/program.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
-import { rejectKey, type StepBody, type StepContext } from './step-site.ts'
+import { rejectKey, type StepBody, type CompileContext } from './step-site.ts'
 import { objectType, text, type Type } from '../expression/types.ts'
 import { childOf, stringIn } from '../yaml/yaml-node.ts'
 
@@ -19,7 +19,7 @@ interface Around {
 /** The type of the variable `failure` in `rescue`. */
 const failure = objectType('failure', { message: text, step: text, summary: text, kind: text })
 
-export function compileAround(context: StepContext, body: StepBody): Around {
+export function compileAround(context: CompileContext, body: StepBody): Around {
   const { node, block, key, compileInner } = context
   if (block.within === 'parallel') checkParallel(context)
   if (block.within === 'always') checkAlways(context)
@@ -45,7 +45,7 @@ export function compileAround(context: StepContext, body: StepBody): Around {
 
 /** The scope of `rescue` or `always`: that before the step, with one more variable. */
 function withLocal(
-  { scope }: StepContext,
+  { scope }: CompileContext,
   body: StepBody,
   local: Readonly<Record<string, Type>>,
   reason: string,
@@ -55,7 +55,7 @@ function withLocal(
 }
 
 /** Checks whether a step may have `rescue` or `always`. */
-function checkAround(context: StepContext, key: string): void {
+function checkAround(context: CompileContext, key: string): void {
   const { block, node } = context
   const ignoresFailure = key === 'rescue' && stringIn(node, 'onFailure') === 'continue'
   const message = block.inUndo
@@ -69,7 +69,7 @@ function checkAround(context: StepContext, key: string): void {
 }
 
 /** A run asks one question at a time, and its steps are undone in the order in which they ran. */
-function checkParallel(context: StepContext): void {
+function checkParallel(context: CompileContext): void {
   for (const key of ['approve', 'manual'])
     rejectKey(context, key, {
       code: 'STEP_KEY',
@@ -90,7 +90,7 @@ function checkParallel(context: StepContext): void {
 }
 
 /** Steps in `always` are not undone, and nobody decides about them. */
-function checkAlways(context: StepContext): void {
+function checkAlways(context: CompileContext): void {
   for (const key of ['approve', 'manual']) {
     const message = 'Steps inside "always" cannot ask a person, because the run may have ended.'
     rejectKey(context, key, { code: 'STEP_KEY', message })
@@ -105,7 +105,7 @@ function checkAlways(context: StepContext): void {
 
 /** Explains why an action with a harmful effect is not allowed in this place. */
 export function effectNotAllowed(
-  { block, compiler }: StepContext,
+  { block, compiler }: CompileContext,
   { name, effect }: ActionSpec,
 ): ProblemDetails | undefined {
   if (block.within === undefined || (effect !== 'disrupt' && effect !== 'destroy')) return undefined

@@ -3,7 +3,7 @@ import { compileDuration } from './compile-wait.ts'
 import { complain } from './compiler.ts'
 import type { Question, Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
-import { rejectKey, withOutputs, type StepBody, type StepContext } from './step-site.ts'
+import { rejectKey, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { objectType, text } from '../expression/types.ts'
 import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
 
@@ -12,7 +12,7 @@ import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
 /** The type of their outputs. */
 const answer = objectType('answer', { by: text, comment: text, at: text })
 
-export function approveBody(context: StepContext, source: StepSource['approve']): StepBody {
+export function approveBody(context: CompileContext, source: StepSource['approve']): StepBody {
   const { scope, node, block } = context
   if (block.inUndo) {
     const message = 'Steps inside "undo" cannot ask for approval: the decision to roll back has been made.'
@@ -29,7 +29,7 @@ export function approveBody(context: StepContext, source: StepSource['approve'])
   return { fields, scope: withOutputs(scope, source.id, answer), changes: false }
 }
 
-export function manualBody(context: StepContext, source: StepSource['manual']): StepBody {
+export function manualBody(context: CompileContext, source: StepSource['manual']): StepBody {
   const { scope, node } = context
   const map = childOf(node, 'manual')
   const question = compileQuestion(context, map, source.manual)
@@ -43,7 +43,7 @@ export function manualBody(context: StepContext, source: StepSource['manual']): 
 }
 
 function compileQuestion(
-  context: StepContext,
+  context: CompileContext,
   map: YamlNode | undefined,
   { by }: { readonly by?: string | string[] | undefined },
 ): Question | undefined {
@@ -59,7 +59,7 @@ function compileQuestion(
 
 const minExpiryMs = 1000
 
-function compileExpiry(context: StepContext, node: YamlNode | undefined): Template | undefined {
+function compileExpiry(context: CompileContext, node: YamlNode | undefined): Template | undefined {
   const expiry = compileDuration(context, node, 'expires')
   if (node !== undefined && expiry?.kind === 'literal' && Number(expiry.value) < minExpiryMs)
     complain(context.compiler, node.range, { code: 'WRONG_VALUE', message: '"expires" must be at least 1s.' })

@@ -9,7 +9,7 @@ import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
 import type { Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
-import { durationOf, optionalText, withOutputs, type StepBody, type StepContext } from './step-site.ts'
+import { durationOf, optionalText, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { dyn, typeOfSchema, type Type } from '../expression/types.ts'
 import { isReturns, schemaOfReturns } from '../program/returned.ts'
 import { recordOf } from '../util/json.ts'
@@ -17,7 +17,7 @@ import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the steps that run an action: `uses` and `gate`. */
 
-export function usesBody(context: StepContext, source: StepSource['uses']): StepBody {
+export function usesBody(context: CompileContext, source: StepSource['uses']): StepBody {
   const { compiler, scope, node } = context
   const name = childOf(node, 'uses') ?? node
   const action = actionNamed(compiler, name, source.uses)
@@ -34,7 +34,7 @@ export function usesBody(context: StepContext, source: StepSource['uses']): Step
 const defaultGateTimeoutMs = 300_000
 const defaultGateIntervalMs = 1000
 
-export function gateBody(context: StepContext, source: StepSource['gate']): StepBody {
+export function gateBody(context: CompileContext, source: StepSource['gate']): StepBody {
   const { compiler, scope, node } = context
   const name = childOf(node, 'gate') ?? node
   const action = actionNamed(compiler, name, source.gate)
@@ -64,7 +64,7 @@ export function gateBody(context: StepContext, source: StepSource['gate']): Step
   return { fields, scope: withOutputs(scope, source.id, output), changes: false }
 }
 
-function compileStable(context: StepContext, gateTimeoutMs: number): Template {
+function compileStable(context: CompileContext, gateTimeoutMs: number): Template {
   const stable = childOf(context.node, 'stable')
   const ms = stable?.kind === 'scalar' ? parseDuration(String(stable.value)) : undefined
   if (stable !== undefined && ms !== undefined && ms >= gateTimeoutMs) {
@@ -88,7 +88,7 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
 }
 
 /** Compiles `with`. If it is missing, problems are reported at the key of the step's kind. */
-export function compileInputsOf(context: StepContext, kind: 'uses' | 'gate' | 'call'): CompiledTemplate {
+export function compileInputsOf(context: CompileContext, kind: 'uses' | 'gate' | 'call'): CompiledTemplate {
   const { node } = context
   const given = childOf(node, 'with')
   const head = entryOf(node, given === undefined ? kind : 'with')?.keyRange ?? node.range
@@ -101,7 +101,7 @@ export function templatesOf({ entries = new Map() }: CompiledTemplate): Readonly
 }
 
 function compileWith(
-  context: StepContext,
+  context: CompileContext,
   kind: 'uses' | 'gate',
   action: ActionSpec | undefined,
 ): CompiledTemplate {
@@ -114,7 +114,7 @@ function compileWith(
 }
 
 /** The type of an action's output. Each step may declare a part of it in `returns`. */
-function outputOf(context: StepContext, action: ActionSpec | undefined, given: CompiledTemplate): Type {
+function outputOf(context: CompileContext, action: ActionSpec | undefined, given: CompiledTemplate): Type {
   if (action === undefined) return dyn
   if (action.typedByStep !== true) return outputType(action)
   const returns = given.entries?.get('returns')

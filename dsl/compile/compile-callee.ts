@@ -6,13 +6,13 @@ import { checkValue, expectedValue } from '../program/inputs.ts'
 import type { InputSpec } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
-import { withOutputs, type StepBody, type StepContext } from './step-site.ts'
+import { withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { dyn, typeText, type Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
 /** Compiles a `call` step. The steps of the called runbook become part of the program. */
-export function callBody(context: StepContext, source: StepSource['call']): StepBody {
+export function callBody(context: CompileContext, source: StepSource['call']): StepBody {
   const { compiler, scope, node, block, key } = context
   const inner: BlockContext = {
     prefix: `${key}/`,

@@ -1,11 +1,11 @@
 import { compileTemplate } from './compile-template.ts'
 import { complain } from './compiler.ts'
 import type { Template } from '../program/program.ts'
-import { rejectKey, type StepBody, type StepContext } from './step-site.ts'
+import { rejectKey, type StepBody, type CompileContext } from './step-site.ts'
 import { typeText } from '../expression/types.ts'
 import { childOf } from '../yaml/yaml-node.ts'
 
-export function notifyBody(context: StepContext): StepBody {
+export function notifyBody(context: CompileContext): StepBody {
   const { scope, node } = context
   const message = childOf(childOf(node, 'notify'), 'message')
   const to = compileTo(context)
@@ -21,7 +21,7 @@ export function notifyBody(context: StepContext): StepBody {
   return { fields, scope, changes: false }
 }
 
-function compileTo(context: StepContext): Template | undefined {
+function compileTo(context: CompileContext): Template | undefined {
   const to = childOf(childOf(context.node, 'notify'), 'to')
   if (to === undefined) return undefined
   const { template, type, broken } = compileTemplate(context, to)

@@ -1,9 +1,9 @@
 import { complain, type BlockContext, type TypeScope } from './compiler.ts'
-import type { StepBody, StepContext } from './step-site.ts'
+import type { StepBody, CompileContext } from './step-site.ts'
 import { childOf, entriesOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles `parallel` steps. A branch can read values from before the step, but not those of other branches. */
-export function parallelBody({ scope, node, block, key, compileInner }: StepContext): StepBody {
+export function parallelBody({ scope, node, block, key, compileInner }: CompileContext): StepBody {
   const items = itemsOf(childOf(node, 'parallel'))
   const given = items.map(givenBy)
   const branches = items.map((item, index) => {
@@ -54,7 +54,7 @@ function absentAfter(before: TypeScope, after: TypeScope, ofOthers: Absent): Abs
 }
 
 /** Reports variables that parallel steps read. Their value would depend on which step sets them last. */
-export function checkNotReadOnly({ compiler, block, node }: StepContext): void {
+export function checkNotReadOnly({ compiler, block, node }: CompileContext): void {
   for (const { key, keyRange } of entriesOf(childOf(node, 'set'))) {
     if (block.readOnlyVars?.has(key) !== true) continue
     const message = `vars.${key} cannot be changed here, because parallel steps read it.`

@@ -4,14 +4,14 @@ import { checkNotReadOnly, parallelBlock } from './compile-parallel.ts'
 import { compileTemplate } from './compile-template.ts'
 import { complain, rootNames, type TypeScope } from './compiler.ts'
 import type { StepSource } from './runbook-schema.ts'
-import type { StepBody, StepContext } from './step-site.ts'
+import type { StepBody, CompileContext } from './step-site.ts'
 import { dyn, sameType, typeText, type Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the steps that need neither an action nor a person: `assert`, `forEach`, `steps` and `set`. */
 
-export function assertBody(context: StepContext): StepBody {
+export function assertBody(context: CompileContext): StepBody {
   const conditions = itemsOf(childOf(context.node, 'assert')).flatMap((item) => {
     const [that, otherwise] = [childOf(item, 'that'), childOf(item, 'else')]
     if (that === undefined || otherwise === undefined) return []
@@ -22,7 +22,7 @@ export function assertBody(context: StepContext): StepBody {
   return { fields: { kind: 'assert', assert: conditions }, scope: context.scope, changes: false }
 }
 
-export function forEachBody(context: StepContext, source: StepSource['forEach']): StepBody {
+export function forEachBody(context: CompileContext, source: StepSource['forEach']): StepBody {
   const { scope, node, block, key, compileInner } = context
   const expected = { text: 'a list', accepts: ({ kind }: Type) => kind === 'list' }
   const list = compileExpression(context, childOf(node, 'forEach') ?? node, expected)
@@ -47,7 +47,7 @@ export function forEachBody(context: StepContext, source: StepSource['forEach'])
   return { fields, scope: after, changes: inner.changes }
 }
 
-function checkLoopName({ compiler, scope, node }: StepContext, name: string): void {
+function checkLoopName({ compiler, scope, node }: CompileContext, name: string): void {
   if (!rootNames.includes(name) && !Object.hasOwn(scope.locals, name) && !reservedWords.has(name)) return
   const at = childOf(node, 'as') ?? childOf(node, 'forEach') ?? node
   const message = `The name "${name}" is already in use.`
@@ -62,12 +62,12 @@ const reservedWords: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-export function groupBody({ scope, node, block, key, compileInner }: StepContext): StepBody {
+export function groupBody({ scope, node, block, key, compileInner }: CompileContext): StepBody {
   const inner = compileInner(scope, childOf(node, 'steps'), { ...block, prefix: `${key}/` })
   return { fields: { kind: 'steps', steps: inner.steps }, scope: inner.scope, changes: inner.changes }
 }
 
-export function setBody(context: StepContext): StepBody {
+export function setBody(context: CompileContext): StepBody {
   const { scope, node } = context
   checkNotReadOnly(context)
   const compiled = entriesOf(childOf(node, 'set')).map(({ key, value }) => {
@@ -82,7 +82,7 @@ export function setBody(context: StepContext): StepBody {
 }
 
 /** Reports a variable that changes its type. */
-function checkSameType({ compiler, scope }: StepContext, key: string, node: YamlNode, type: Type): void {
+function checkSameType({ compiler, scope }: CompileContext, key: string, node: YamlNode, type: Type): void {
   const before = own(scope.vars, key)
   if (before === undefined || before.kind === 'dyn' || type.kind === 'dyn' || sameType(before, type)) return
   const message = `vars.${key} is already ${typeText(before)} and cannot become ${typeText(type)}.`

@@ -21,7 +21,7 @@ import {
   type CommonFields,
   type CompiledSteps,
   type StepBody,
-  type StepContext,
+  type CompileContext,
 } from './step-site.ts'
 import { dyn } from '../expression/types.ts'
 import { childOf, entryOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
@@ -65,7 +65,7 @@ export function compileSteps(
     }
     if (compiler.path.length > 1) compiler.shared.calledSteps++
     const key = `${block.prefix}${read.source.id ?? `${read.kind}-${first + index + 1}`}`
-    const compileInner: StepContext['compileInner'] = (...inner) => compileSteps(compiler, ...inner)
+    const compileInner: CompileContext['compileInner'] = (...inner) => compileSteps(compiler, ...inner)
     const compiled = compileStep({ compiler, scope: after, block, node, key, compileInner }, read)
     after = compiled.scope
     changes ||= compiled.changes
@@ -86,7 +86,7 @@ interface CompiledStep {
   readonly changes: boolean
 }
 
-function compileStep(context: StepContext, read: ReadStep): CompiledStep {
+function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
   const { compiler, scope, block, node, key } = context
   const ifNode = childOf(node, 'if')
   const condition = ifNode && compileCondition(context, ifNode)
@@ -113,7 +113,7 @@ function compileStep(context: StepContext, read: ReadStep): CompiledStep {
 }
 
 function timing(
-  context: StepContext,
+  context: CompileContext,
   read: ReadStep,
 ): { readonly timeoutMs?: number; readonly retry?: RetrySpec } {
   if (read.kind !== 'uses' && read.kind !== 'gate') return {}
@@ -135,7 +135,7 @@ function timing(
 }
 
 const bodies: {
-  readonly [Kind in StepKind]: (context: StepContext, source: StepSource[Kind]) => StepBody
+  readonly [Kind in StepKind]: (context: CompileContext, source: StepSource[Kind]) => StepBody
 } = {
   uses: usesBody,
   gate: gateBody,
@@ -151,10 +151,10 @@ const bodies: {
   notify: notifyBody,
 }
 
-const compileBody = <Kind extends StepKind>(context: StepContext, read: ReadStep<Kind>): StepBody =>
+const compileBody = <Kind extends StepKind>(context: CompileContext, read: ReadStep<Kind>): StepBody =>
   bodies[read.kind](context, read.source)
 
-function compileUndo(context: StepContext, body: StepBody): readonly Step[] | undefined {
+function compileUndo(context: CompileContext, body: StepBody): readonly Step[] | undefined {
   const { node, block, key, compileInner } = context
   const undo = childOf(node, 'undo')
   if (undo === undefined || block.ignoreUndo) return undefined
@@ -169,7 +169,7 @@ function compileUndo(context: StepContext, body: StepBody): readonly Step[] | un
   return compileInner(body.scope, undo, inner).steps
 }
 
-function checkNoReturn(context: StepContext): void {
+function checkNoReturn(context: CompileContext): void {
   const { block, node } = context
   if (block.ignoreUndo) return
   const code = 'NO_RETURN'

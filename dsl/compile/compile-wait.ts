@@ -2,12 +2,12 @@ import { compileTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import { durationHint, durationText, parseDuration } from '../util/duration.ts'
 import type { Template } from '../program/program.ts'
-import type { StepBody, StepContext } from './step-site.ts'
+import type { StepBody, CompileContext } from './step-site.ts'
 import { typeText } from '../expression/types.ts'
 import { longestWaitMs } from './wait.ts'
 import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
 
-export function waitBody(context: StepContext): StepBody {
+export function waitBody(context: CompileContext): StepBody {
   const duration = childOf(context.node, 'wait')
   const waitMs = compileDuration(context, duration, 'wait')
   if (waitMs?.kind === 'literal' && duration !== undefined)

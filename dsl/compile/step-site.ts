@@ -16,7 +16,7 @@ export interface CompiledSteps {
 }
 
 /** Everything that is needed to compile one step. */
-export interface StepContext extends ScopeContext {
+export interface CompileContext extends ScopeContext {
   readonly block: BlockContext
   readonly node: YamlNode
   readonly key: string
@@ -52,7 +52,7 @@ export function withOutputs(scope: TypeScope, id: string | undefined, type: Type
 }
 
 export function optionalText<Key extends 'name' | 'noReturn' | 'else'>(
-  context: StepContext,
+  context: CompileContext,
   key: Key,
 ): { readonly [Name in Key]?: Template } {
   const part = childOf(context.node, key)
@@ -62,7 +62,7 @@ export function optionalText<Key extends 'name' | 'noReturn' | 'else'>(
 }
 
 /** Reports a key that is not allowed, if the step has it. */
-export function rejectKey({ compiler, node }: StepContext, key: string, complaint: ProblemDetails): void {
+export function rejectKey({ compiler, node }: CompileContext, key: string, complaint: ProblemDetails): void {
   const entry = entryOf(node, key)
   if (entry !== undefined) complain(compiler, entry.keyRange, complaint)
 }
@@ -71,7 +71,7 @@ const minDurationMs = 100
 
 /** Parses the duration under a key of the step. Reports one that is too short. */
 export function durationOf(
-  { compiler, node }: StepContext,
+  { compiler, node }: CompileContext,
   key: 'timeout' | 'every',
   duration: string | undefined,
 ): number | undefined {

@@ -7,7 +7,7 @@ import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
-export type Scope = Readonly<Record<string, Json>>
+export type ExpressionScope = Readonly<Record<string, Json>>
 
 /** An expression could not be evaluated. The step that contains it fails. */
 export class ExpressionError extends Error {
@@ -26,19 +26,19 @@ function placeText({ file, line, column }: Place): string {
  * Evaluates an expression. The result depends only on the expression and the scope. Throws `ExpressionError` for
  * every error, such as a variable without a value.
  */
-export function evaluate(expression: Expression, scope: Scope): Json {
+export function evaluate(expression: Expression, scope: ExpressionScope): Json {
   return attempt(expression, () => fromCel(run(expression, scope)))
 }
 
 /** Evaluates a condition. Throws `ExpressionError` if the result is not a bool. */
-export function holds(expression: Expression, scope: Scope): boolean {
+export function holds(expression: Expression, scope: ExpressionScope): boolean {
   const value = attempt(expression, () => run(expression, scope))
   if (typeof value !== 'boolean') throw new ExpressionError(expression, 'a condition must be true or false')
   return value
 }
 
 /** Evaluates a template. */
-export function render(template: Template, scope: Scope): Json {
+export function render(template: Template, scope: ExpressionScope): Json {
   switch (template.kind) {
     case 'literal':
       return template.value
@@ -61,7 +61,7 @@ export function asText(value: Json): string {
 }
 
 /** The part of a scope that an expression reads. Keeps the arguments of activities small. */
-export function narrow(expression: Expression, scope: Scope): Scope {
+export function narrow(expression: Expression, scope: ExpressionScope): ExpressionScope {
   const { reads } = attempt(expression, () => prepared(expression))
   return Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
 }
@@ -119,7 +119,7 @@ function reasonOf(error: unknown): string {
   return uncapitalized(text).replace(/\.$/, '')
 }
 
-function run(expression: Expression, scope: Scope): unknown {
+function run(expression: Expression, scope: ExpressionScope): unknown {
   const { run: evaluateCel, doubles, loops } = prepared(expression)
   const budget = budgetFor(loops)
   const variables = Object.entries(narrow(expression, scope)).map(([name, value]): [string, unknown] => [
@@ -130,7 +130,7 @@ function run(expression: Expression, scope: Scope): unknown {
 }
 
 function narrowRoot(
-  scope: Scope,
+  scope: ExpressionScope,
   root: string,
   names: ReadonlySet<string> | 'all',
 ): readonly [string, Json][] {

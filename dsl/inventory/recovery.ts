@@ -8,11 +8,11 @@ export interface Recovery {
   /** Hosts that nobody heard from may have had a quorum among themselves. */
   readonly unproven: boolean
   /** When the cluster stopped taking writes. The lower limit is the time of the newest backup. */
-  readonly stopped: Between & { readonly latestMs: number }
+  readonly stopped: TimeBounds & { readonly latestMs: number }
   /** When a member lost its leader for good, by its log and the clock of its host. */
   readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
   /** When it took writes again. Without `latestMs` the run never saw that. */
-  readonly resumed: Between & { readonly earliestMs: number }
+  readonly resumed: TimeBounds & { readonly earliestMs: number }
   /** What a probe saw before etcd was started. Without one, the cluster may have served between two looks. */
   readonly meanwhile: 'noWrite' | 'writes' | 'notWatched'
   /** When all API servers of Kubernetes were seen ready again. */
@@ -23,7 +23,7 @@ export interface Recovery {
   readonly now: string
 }
 
-export interface Between {
+export interface TimeBounds {
   readonly earliestMs?: number | undefined
   readonly latestMs?: number | undefined
 }

@@ -5,7 +5,7 @@ import { credentialsIn } from '../kubernetes-client.ts'
 import { type Faults, faultsOf } from './faults.ts'
 import { adminConfig } from './kubeadm/control-plane.ts'
 import { apiServerPort } from './kubeadm/kubeadm.ts'
-import { type Machine, machineOf, type Ran, type RunOptions } from './machine.ts'
+import { type Machine, machineOf, type LabCommandResult, type LabCommandOptions } from './machine.ts'
 import { clientPort, pkiDir, urlOf } from './member.ts'
 import { hostAndPort } from './names.ts'
 import { runningLabs, endLab } from './registry.ts'
@@ -54,9 +54,9 @@ export interface HostsLab extends Faults {
   readonly kubernetes?: KubernetesOfLab
   host(name: string): HostOfLab
   /** Runs a program on a host as root, without the network. Returns also if the exit code is not 0. */
-  run(host: string, argv: readonly string[], options?: RunOptions): Promise<Ran>
+  run(host: string, argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
   /** Runs the host's etcdctl for its own member. */
-  etcdctl(host: string, ...args: readonly string[]): Promise<Ran>
+  etcdctl(host: string, ...args: readonly string[]): Promise<LabCommandResult>
   /** Reads a file of a host. Throws when that fails. */
   readFile(host: string, path: string): Promise<string>
   writeFile(host: string, path: string, text: string): Promise<void>
@@ -155,7 +155,7 @@ function readTls(directory: string): EtcdTls | undefined {
   }
 }
 
-function checked({ code, stdout, stderr }: Ran, host: string, path: string): string {
+function checked({ code, stdout, stderr }: LabCommandResult, host: string, path: string): string {
   if (code !== 0) throw new Error(`${path} on lab host ${host}: ${stderr.trim()}`)
   return stdout
 }

@@ -1,5 +1,5 @@
 /** A file on a host. */
-export interface HostFile {
+export interface LabHostFile {
   readonly path: string
   readonly text: string
   /** Default 0644. */

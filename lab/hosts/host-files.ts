@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { randomBytes } from 'node:crypto'
 import { basename, dirname, join } from 'node:path'
-import type { HostFile } from './host-file.ts'
+import type { LabHostFile } from './host-file.ts'
 import { enabledUnits, kindFiles } from './kinds.ts'
 import { controlPlaneName } from './kubeadm/node-files.ts'
 import { machinePlaces } from './machine.ts'
@@ -35,7 +35,7 @@ export function writeHostFiles(lab: HostsLabRecord, host: RecordedHost, trust: H
 }
 
 /** Writes a file below the root directory of a host. */
-export function writeInto(root: string, { path, text, mode = 0o644, owner = 0 }: HostFile): void {
+export function writeInto(root: string, { path, text, mode = 0o644, owner = 0 }: LabHostFile): void {
   const place = join(root, path)
   mkdirSync(dirname(place), { recursive: true })
   writeFileSync(place, text)
@@ -43,7 +43,7 @@ export function writeInto(root: string, { path, text, mode = 0o644, owner = 0 }:
   chownSync(place, owner, owner)
 }
 
-function commonFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust): HostFile[] {
+function commonFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust): LabHostFile[] {
   const others = lab.hosts.map(({ name, address }) => `${address} ${name}\n`).join('')
   return [
     { path: 'etc/hostname', text: `${host.name}\n` },

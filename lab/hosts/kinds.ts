@@ -1,11 +1,11 @@
-import type { HostFile } from './host-file.ts'
+import type { LabHostFile } from './host-file.ts'
 import { nodeFiles } from './kubeadm/node-files.ts'
 import { clientPort, dataDir, environmentFile, flagsText, tlsSettings } from './member.ts'
 import { hostAndPort } from './names.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
 
 /** Returns the files for the kind of a host. They do not configure a member. */
-export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly HostFile[] {
+export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly LabHostFile[] {
   switch (kind) {
     case 'systemd':
       return [{ path: `${lab.unitDirectory.slice(1)}/etcd.service`, text: etcdUnit }]
@@ -123,7 +123,7 @@ exec setuidgid etcd /opt/etcd/current/etcd \\
   ${commonFlags(lab)}
 `
 
-function scripts(lab: HostsLabRecord): HostFile[] {
+function scripts(lab: HostsLabRecord): LabHostFile[] {
   return Object.entries({
     'etcd-start': `#!/bin/sh
 # Starts etcd in the background.

@@ -9,13 +9,13 @@ import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
 import type { HostsLabRecord, RecordedHost } from './record.ts'
 
-export interface Ran {
+export interface LabCommandResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-export interface RunOptions {
+export interface LabCommandOptions {
   readonly stdin?: string | Buffer
   /** After this time, the program is killed and an error is thrown. Default 60 000. */
   readonly timeoutMs?: number
@@ -31,7 +31,7 @@ export interface Machine {
   kill(): Promise<void>
   runs(): boolean
   /** Runs a program on the host as root, without the network. Returns also if the exit code is not 0. */
-  run(argv: readonly string[], options?: RunOptions): Promise<Ran>
+  run(argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
 }
 
 /** Returns the paths of a host below the lab's directory. */
@@ -176,7 +176,11 @@ async function linkGone(link: string): Promise<void> {
   }
 }
 
-function runInside(machine: Machine, argv: readonly string[], options: RunOptions = {}): Promise<Ran> {
+function runInside(
+  machine: Machine,
+  argv: readonly string[],
+  options: LabCommandOptions = {},
+): Promise<LabCommandResult> {
   const { stdin, timeoutMs = 60_000 } = options
   const leader = leaderOf(machine.group)
   if (leader === undefined) throw new Error(`Lab host ${machine.host.name} is not running.`)

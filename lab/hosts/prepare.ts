@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair } from '../ssh-host/host-key.ts'
 import { makeIdentity } from '../ssh-trust.ts'
-import type { HostFile } from './host-file.ts'
+import type { LabHostFile } from './host-file.ts'
 import { writeHostFiles, writeInto } from './host-files.ts'
 import { hostsInventory } from './inventory.ts'
 import { type KubernetesParts, writeControlPlane } from './kubeadm/control-plane.ts'
@@ -89,7 +89,7 @@ function memberFile(
   member: string,
   host: RecordedHost,
   environment: PrepareOptions['environment'],
-): HostFile {
+): LabHostFile {
   const settings = memberSettings(lab, member, host, etcdFlags(environment))
   return { path: environmentFile.slice(1), text: environmentText(settings), owner: etcdUserId }
 }

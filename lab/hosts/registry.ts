@@ -6,7 +6,7 @@ import { removeNetwork, takenNumbers } from './network.ts'
 import { type HostsLabRecord, readRecord, startedTicks } from './record.ts'
 
 /** A lab number on this machine. The lab's network, bridge and control groups contain it. */
-export interface Claim {
+export interface LabNumberClaim {
   readonly number: number
   /** Writes the description of the lab for other processes. */
   announce(record: HostsLabRecord): void
@@ -15,7 +15,7 @@ export interface Claim {
 }
 
 /** Takes a free number. First ends labs whose owner has died. */
-export async function claimNumber(): Promise<Claim> {
+export async function claimNumber(): Promise<LabNumberClaim> {
   await sweepDeadLabs()
   mkdirSync(REGISTRY, { recursive: true, mode: 0o755 })
   const taken = await takenNumbers()
@@ -82,7 +82,7 @@ function numbers(): number[] {
     .map(Number)
 }
 
-function claimOf(number: number): Claim {
+function claimOf(number: number): LabNumberClaim {
   return {
     number,
     announce(record) {

@@ -56,10 +56,34 @@ export async function etcdOfVersion(version: string): Promise<EtcdBinaries> {
 const etcdMinors = ['3.4', '3.5', '3.6', '3.7'] as const
 
 const packages = [
-  ...['systemd', 'systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'ca-certificates', 'openssl', 'procps'],
-  ...['iproute2', 'iputils-ping', 'nftables', 'iptables', 'socat', 'curl', 'python3-minimal'],
-  ...['zstd', 'age', 'rsync', 'haproxy', 'daemontools', 'docker.io', 'docker-cli', 'dnsmasq-base'],
-  ...['docker-compose', 'libpam-systemd', 'csh', 'fish', 'catatonit'],
+  'systemd',
+  'systemd-sysv',
+  'dbus',
+  'openssh-server',
+  'sudo',
+  'ca-certificates',
+  'openssl',
+  'procps',
+  'iproute2',
+  'iputils-ping',
+  'nftables',
+  'iptables',
+  'socat',
+  'curl',
+  'python3-minimal',
+  'zstd',
+  'age',
+  'rsync',
+  'haproxy',
+  'daemontools',
+  'docker.io',
+  'docker-cli',
+  'dnsmasq-base',
+  'docker-compose',
+  'libpam-systemd',
+  'csh',
+  'fish',
+  'catatonit',
 ]
 
 /** The cached file system has a hash of this text in its name, so each change creates it again. */

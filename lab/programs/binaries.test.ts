@@ -15,7 +15,7 @@ import {
 } from './binaries.ts'
 import { etcdVersions, temporalVersion } from './pinned.ts'
 import { versionIn } from './program.ts'
-import type { Way } from './ways.ts'
+import type { InstallMethod } from './ways.ts'
 
 let directory = ''
 let cache = ''
@@ -160,7 +160,7 @@ test('the error says what was tried, why it failed and what to do', async () => 
 
 test('tries again after a failure', async () => {
   let attempts = 0
-  const way: Way = {
+  const way: InstallMethod = {
     name: 'the way',
     async install(target) {
       attempts += 1
@@ -175,7 +175,7 @@ test('tries again after a failure', async () => {
 
 test('one process installs, the others wait', async () => {
   const log: string[] = []
-  const slow: Way = {
+  const slow: InstallMethod = {
     name: 'slow',
     async install(target) {
       log.push('began')
@@ -233,7 +233,7 @@ test(
 )
 
 function find(
-  ways: { readonly etcd?: readonly Way[]; readonly temporal?: readonly Way[] },
+  ways: { readonly etcd?: readonly InstallMethod[]; readonly temporal?: readonly InstallMethod[] },
   options: FinderOptions = {},
 ) {
   const progress: string[] = []
@@ -247,7 +247,7 @@ function find(
   return { finder, progress }
 }
 
-function etcdWay(name: string, log: string[] = [], version = '3.6.16'): Way {
+function etcdWay(name: string, log: string[] = [], version = '3.6.16'): InstallMethod {
   return {
     name,
     async install(target) {
@@ -257,7 +257,7 @@ function etcdWay(name: string, log: string[] = [], version = '3.6.16'): Way {
   }
 }
 
-function failingWay(name: string, reason: string, log: string[] = []): Way {
+function failingWay(name: string, reason: string, log: string[] = []): InstallMethod {
   return {
     name,
     async install() {

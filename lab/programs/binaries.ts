@@ -7,7 +7,7 @@ import {
   etcdDebianPackages,
   type EtcdMinor,
   etcdNeedsGo,
-  type EtcdProgram,
+  type EtcdProgramName,
   etcdProgramsOf,
   etcdRelease,
   etcdVersions,
@@ -18,7 +18,14 @@ import {
   temporalWheel,
 } from './pinned.ts'
 import { checkVersion, printedVersion, programOnPath } from './program.ts'
-import { goBuildWay, type OnProgress, pipWheelWay, releaseArchiveWay, type Way, wheelWay } from './ways.ts'
+import {
+  goBuildWay,
+  type OnProgress,
+  pipWheelWay,
+  releaseArchiveWay,
+  type InstallMethod,
+  wheelWay,
+} from './ways.ts'
 
 export type { EtcdMinor } from './pinned.ts'
 
@@ -130,9 +137,9 @@ function rememberedByMinor<T>(find: (minor: EtcdMinor) => Promise<T>): (minor: E
 }
 
 interface WaysByProgram {
-  etcd(version: string, programs: readonly EtcdProgram[]): readonly Way[]
-  temporal(): readonly Way[]
-  temporalTestServer(): readonly Way[]
+  etcd(version: string, programs: readonly EtcdProgramName[]): readonly InstallMethod[]
+  temporal(): readonly InstallMethod[]
+  temporalTestServer(): readonly InstallMethod[]
 }
 
 interface Context {
@@ -250,7 +257,8 @@ async function etcdOnPath(minor: EtcdMinor, { path }: Context): Promise<OnPath<E
   const unfit = found.find(({ version }) => version === undefined || !etcdFits(version, minor))
   if (unfit !== undefined)
     return { kind: 'no', reason: `${unfit.program} is ${unfit.version ?? 'of an unknown version'}` }
-  const pathOf = (wanted: EtcdProgram): string => found.find(({ program }) => program === wanted)?.path ?? ''
+  const pathOf = (wanted: EtcdProgramName): string =>
+    found.find(({ program }) => program === wanted)?.path ?? ''
   return { kind: 'fits', found: etcdBinaries(found[0]?.version ?? minor, pathOf, programs) }
 }
 
@@ -264,7 +272,7 @@ async function temporalOnPath({ path }: Context): Promise<OnPath<TemporalBinary>
   return { kind: 'fits', found: { version, path: located } }
 }
 
-const versionArguments: Readonly<Record<EtcdProgram, readonly string[]>> = {
+const versionArguments: Readonly<Record<EtcdProgramName, readonly string[]>> = {
   etcd: ['--version'],
   etcdctl: ['version'],
   etcdutl: ['version'],
@@ -272,8 +280,8 @@ const versionArguments: Readonly<Record<EtcdProgram, readonly string[]>> = {
 
 function etcdBinaries(
   version: string,
-  pathOf: (program: EtcdProgram) => string,
-  programs: readonly EtcdProgram[],
+  pathOf: (program: EtcdProgramName) => string,
+  programs: readonly EtcdProgramName[],
 ): EtcdBinaries {
   return {
     version,

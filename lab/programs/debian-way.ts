@@ -1,7 +1,7 @@
 import { copyFile, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runCommand } from './run-command.ts'
-import type { Way } from './ways.ts'
+import type { InstallMethod } from './ways.ts'
 
 /**
  * Extracts programs from Debian packages without installing the packages. This is for etcd 3.4, which bookworm
@@ -11,7 +11,7 @@ export function debianPackagesWay(
   packages: readonly string[],
   version: string,
   programs: readonly string[],
-): Way {
+): InstallMethod {
   return {
     name: 'the Debian packages',
     async install(directory, onProgress) {

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type HeldLock, tryLock } from '../lock.ts'
-import type { OnProgress, Way } from './ways.ts'
+import type { OnProgress, InstallMethod } from './ways.ts'
 
 /** Programs of one version for one platform, in one directory of the cache. */
 export interface ProgramSet {
@@ -13,7 +13,7 @@ export interface ProgramSet {
   readonly title: string
   readonly programs: readonly string[]
   /** Tried in this order until one works. */
-  readonly ways: readonly Way[]
+  readonly ways: readonly InstallMethod[]
   /** Throws unless the programs in the directory run and have the right version. */
   check(directory: string): Promise<void>
 }

@@ -10,7 +10,7 @@ import { installOnce, isExecutable, type ProgramSet } from './install.ts'
 import { kubernetesNeedsGo, kubernetesRelease, kubernetesVersion } from './pinned.ts'
 import { checkVersion, printedVersion, programOnPath } from './program.ts'
 import { runCommand } from './run-command.ts'
-import { goEnvironment, type OnProgress, type Way } from './ways.ts'
+import { goEnvironment, type OnProgress, type InstallMethod } from './ways.ts'
 
 /** The programs of one Kubernetes version, as absolute paths. */
 export interface KubernetesPrograms {
@@ -29,7 +29,7 @@ export interface KubernetesFinderOptions {
   /** False never builds the programs, which takes half an hour. Default true. */
   readonly build?: boolean
   /** Tests replace the ways to install the programs. */
-  readonly ways?: readonly Way[]
+  readonly ways?: readonly InstallMethod[]
 }
 
 /**
@@ -78,7 +78,7 @@ export function hasKubernetes(environment: NodeJS.ProcessEnv = process.env): boo
   )
 }
 
-function waysFor(given: string, build: boolean): readonly Way[] {
+function waysFor(given: string, build: boolean): readonly InstallMethod[] {
   if (given !== '') return [directoryWay(given)]
   return [releaseWay(createDownloader()), ...(build ? [goWay] : [])]
 }
@@ -120,7 +120,7 @@ async function kubernetesOnPath(path: string): Promise<KubernetesPrograms | unde
 }
 
 /** Copies the programs from a directory. It has each as `kubelet`, or packed as `kubelet-1.33.5-linux-x64.gz`. */
-export function directoryWay(from: string): Way {
+export function directoryWay(from: string): InstallMethod {
   return {
     name: `QUORATE_KUBERNETES (${from})`,
     async install(directory) {
@@ -138,7 +138,7 @@ export function directoryWay(from: string): Way {
 }
 
 /** Downloads the programs of the official release, and compares each with its published checksum. */
-export function releaseWay(downloader: Downloader): Way {
+export function releaseWay(downloader: Downloader): InstallMethod {
   return {
     name: 'the official release',
     async install(directory, onProgress) {
@@ -159,7 +159,7 @@ export function releaseWay(downloader: Downloader): Way {
  * Builds the programs with Go. go.mod of Kubernetes takes its libraries (`k8s.io/api` and others) from its own source
  * tree, which Go ignores in a dependency. The same libraries are published as `v0.33.5`.
  */
-const goWay: Way = {
+const goWay: InstallMethod = {
   name: 'a build with Go',
   async install(directory, onProgress) {
     const source = join(directory, 'source')

@@ -5,7 +5,7 @@ import { BinaryMissingError, cacheDirectory } from './binaries.ts'
 import { installOnce } from './install.ts'
 import { synapsePackages, synapseVersion } from './pinned.ts'
 import { runCommand } from './run-command.ts'
-import type { OnProgress, Way } from './ways.ts'
+import type { OnProgress, InstallMethod } from './ways.ts'
 
 /** Returns the reason why Synapse, the Matrix server, cannot run here. Undefined if it can. */
 export function whyNoSynapse(): string | undefined {
@@ -44,7 +44,7 @@ export async function findSynapse(
 const SYNAPSE = 'synapse'
 
 /** Installs into a normal directory. A virtual environment could not be renamed afterwards. */
-const pipWay: Way = {
+const pipWay: InstallMethod = {
   name: 'the PyPI wheels by pip',
   async install(directory, onProgress) {
     const list = join(directory, 'requirements.txt')

@@ -26,7 +26,10 @@ const memberOn = (host: string) => host.replace('h', 'etcd-')
 const seatOn = (host: string) =>
   `${memberOn(host)}=http://${at.lab.host(host).address}:${at.lab.host(host).peerPort}`
 const inputs = (host: string, bumpBy = 100) => ({
-  ...{ host, member: memberOn(host), path: snapshot, bumpBy },
+  host,
+  member: memberOn(host),
+  path: snapshot,
+  bumpBy,
   initialCluster: hosts.map(seatOn).join(','),
 })
 const stage = async (host: string): Promise<string> =>

@@ -26,9 +26,16 @@ describeOnKubeadm('the control plane of kubeadm', () => {
     const { lab, directory } = world
     const file = join(directory, 'discovered.yaml')
     const found = await quorate([
-      ...['inventory', 'discover', `ops@${lab.host('h2').address}`, '--yes', '--inventory', file],
-      ...['--identity', join(lab.directory, 'ssh/id_ed25519')],
-      ...['--known-hosts', join(lab.directory, 'ssh/known_hosts')],
+      'inventory',
+      'discover',
+      `ops@${lab.host('h2').address}`,
+      '--yes',
+      '--inventory',
+      file,
+      '--identity',
+      join(lab.directory, 'ssh/id_ed25519'),
+      '--known-hosts',
+      join(lab.directory, 'ssh/known_hosts'),
     ])
     expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
     const [written, own] = [await loadInventory(file), await loadInventory(lab.inventory)]

@@ -38,8 +38,10 @@ function tlsSettings({ clientTls, peerTls, pki }: Setup, { host }: Place): Setti
     ...(clientTls === 'mutual' && { 'trusted-ca-file': ca, 'client-cert-auth': 'true' }),
     ...(peerTls === 'auto' && { 'peer-auto-tls': 'true' }),
     ...(peerTls === 'mutual' && {
-      ...{ 'peer-cert-file': peerCert, 'peer-key-file': peerKey },
-      ...{ 'peer-trusted-ca-file': ca, 'peer-client-cert-auth': 'true' },
+      'peer-cert-file': peerCert,
+      'peer-key-file': peerKey,
+      'peer-trusted-ca-file': ca,
+      'peer-client-cert-auth': 'true',
     }),
   }
 }
@@ -58,17 +60,22 @@ export function filesOf(setup: Setup, place: Place, settings: Settings): Record<
     quoted: [`EnvironmentFile=-${place.configPath}`, `ExecStart=${setup.execStart(program)}`],
   }[format]
   const unit = [
-    ...['[Unit]', 'Description=etcd', 'After=network-online.target', 'Wants=network-online.target', ''],
-    ...[
-      '[Service]',
-      'Type=notify',
-      `User=${user}`,
-      'Restart=on-failure',
-      'RestartSec=5',
-      ...service,
-      ...start,
-    ],
-    ...['', '[Install]', 'WantedBy=multi-user.target', ''],
+    '[Unit]',
+    'Description=etcd',
+    'After=network-online.target',
+    'Wants=network-online.target',
+    '',
+    '[Service]',
+    'Type=notify',
+    `User=${user}`,
+    'Restart=on-failure',
+    'RestartSec=5',
+    ...service,
+    ...start,
+    '',
+    '[Install]',
+    'WantedBy=multi-user.target',
+    '',
   ]
   return {
     [`${setup.unitDirectory}/${place.unit}`]: unit.join('\n'),
@@ -115,7 +122,9 @@ export function inventoryOf(setup: Setup, places: readonly Place[], parts: Inven
   const { user, port } = setup.ssh
   const file = (path: string): string => join(directory, path)
   const layout = (place: Place) => ({
-    ...{ clientPort: place.clientPort, peerPort: place.peerPort, dataDir: place.dataDir },
+    clientPort: place.clientPort,
+    peerPort: place.peerPort,
+    dataDir: place.dataDir,
     ...(place.walDir !== undefined && { walDir: place.walDir }),
     service: { manager: 'systemd', unit: place.unit },
     config: { format: setup.format === 'quoted' ? 'environment' : setup.format, path: place.configPath },

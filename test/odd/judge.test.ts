@@ -77,7 +77,11 @@ describe('a run ends well, or is refused before its first change, as its plan sa
   const done: RunSeen = {
     plan: { ready: true, why: '', changes: [] },
     outcome: { end: 'done', message: '', approved: [], outputs: {} },
-    ...{ changed: [], expected: 'either', achieved: true, before: healthy, after: healthy },
+    changed: [],
+    expected: 'either',
+    achieved: true,
+    before: healthy,
+    after: healthy,
   }
   const refused = {
     plan: { ...done.plan, ready: false },
@@ -99,7 +103,11 @@ describe('a run ends well, or is refused before its first change, as its plan sa
 
 describe('what etcd-inspect says is true, and its advice ends', () => {
   const diagnosis: Diagnosis = {
-    ...{ summary: '', members: [], problems: ['crc mismatch'], unknown: [], advice: [] },
+    summary: '',
+    members: [],
+    problems: ['crc mismatch'],
+    unknown: [],
+    advice: [],
     next: { kind: 'none', text: '', command: '' },
   }
   const table = (state: string) => ({ members: ['member  host  state', `etcd-3  h3    ${state}  3.6.16`] })

@@ -422,6 +422,12 @@ const networks: readonly Oddity[] = [
 ]
 
 export const oddities: readonly Oddity[] = [
-  ...[...installers, ...disks, ...urls, ...security],
-  ...[...leftOvers, ...versionsAndSizes, ...logins, ...networks],
+  ...installers,
+  ...disks,
+  ...urls,
+  ...security,
+  ...leftOvers,
+  ...versionsAndSizes,
+  ...logins,
+  ...networks,
 ]

@@ -142,8 +142,10 @@ function installScript({ lab, setup, places }: Site, place: Place): string {
   const { ca, cert, key, peerCert, peerKey } = setup.pki(place.host)
   const certificates = {
     [ca]: pem('ca.crt'),
-    ...{ [peerCert]: pem(`${place.machine}-peer.crt`), [peerKey]: pem(`${place.machine}-peer.key`) },
-    ...{ [cert]: pem(`${place.machine}-server.crt`), [key]: pem(`${place.machine}-server.key`) },
+    [peerCert]: pem(`${place.machine}-peer.crt`),
+    [peerKey]: pem(`${place.machine}-peer.key`),
+    [cert]: pem(`${place.machine}-server.crt`),
+    [key]: pem(`${place.machine}-server.key`),
   }
   const minor = place.member === undefined ? (setup.spareVersion ?? setup.version) : setup.version
   const version = versionOf(lab, minor)

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HostsLab } from '../../lab/hosts/handle.ts'
-import type { Ran } from '../../lab/hosts/machine.ts'
+import type { LabCommandResult } from '../../lab/hosts/machine.ts'
 import { type Place, type Setup, urlOf } from './setup.ts'
 
 /** The witness asks each member with etcdctl on its own host. It uses neither the product nor its inventory. */
@@ -65,20 +65,20 @@ export class Witness {
   }
 
   /** Runs etcdctl for the member of a place. Ends with 1 at once if nothing listens. */
-  async etcdctl(place: Place, args: readonly string[], stdin = ''): Promise<Ran> {
+  async etcdctl(place: Place, args: readonly string[], stdin = ''): Promise<LabCommandResult> {
     if (this.lab.state(place.machine) !== 'up') return { code: 1, stdout: '', stderr: 'the host is down' }
     const { clientTls, auth } = this.setup
     const { ca, cert, key } = witnessFiles
     const argv = [
-      ...[
-        'sh',
-        '-c',
-        '[ -n "$(ss -Hltn "sport = :$0")" ] && GOMAXPROCS=1 exec "$@"',
-        String(place.clientPort),
-      ],
+      'sh',
+      '-c',
+      '[ -n "$(ss -Hltn "sport = :$0")" ] && GOMAXPROCS=1 exec "$@"',
+      String(place.clientPort),
       `/opt/etcd/${this.lab.version}/etcdctl`,
       `--endpoints=${urlOf(clientTls, place.address, place.clientPort)}`,
-      ...['--dial-timeout=3s', '--command-timeout=3s', '--write-out=json'],
+      '--dial-timeout=3s',
+      '--command-timeout=3s',
+      '--write-out=json',
       ...(clientTls === 'none' ? [] : [`--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`]),
       ...(this.#authenticates && auth === 'password' ? [`--user=root:${password}`] : []),
     ]
@@ -154,7 +154,10 @@ export class Witness {
       serving,
       others,
       listed: (list?.members ?? []).map(({ ID, name = '', isLearner = false, peerURLs }) => ({
-        ...{ id: String(ID), name, learner: isLearner, peerUrls: peerURLs },
+        id: String(ID),
+        name,
+        learner: isLearner,
+        peerUrls: peerURLs,
       })),
       alarms:
         alarms === undefined
@@ -192,7 +195,7 @@ export class Witness {
     if (holds(sight)) return sight
     const log = await this.lab.run(
       this.places.find(({ machine }) => this.lab.state(machine) === 'up')?.machine ?? '',
-      [...['journalctl', '--lines=6', '--no-pager', '--output=cat']],
+      ['journalctl', '--lines=6', '--no-pager', '--output=cat'],
     )
     throw new Error(
       `The witness waited for ${what}, and sees ${sightText(sight)}. ${log.stdout.slice(-1500)}`,

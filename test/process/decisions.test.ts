@@ -205,19 +205,27 @@ test('a run records all decisions about it, the refused ones too', async () => {
     entry.kind === 'decision' ? `${entry.by} ${entry.decision} ${entry.outcome}` : entry.kind,
   )
   expect(summaries).toEqual([
-    ...['asked', 'bob approve refused', 'ada approve refused', 'grace approve refused', 'bob abort refused'],
-    ...['bob resume refused', 'grace approve accepted', 'grace@phone approve refused', 'ada reject accepted'],
-    ...['asked', 'ada retry accepted', 'asked', 'ada rollback accepted'],
+    'asked',
+    'bob approve refused',
+    'ada approve refused',
+    'grace approve refused',
+    'bob abort refused',
+    'bob resume refused',
+    'grace approve accepted',
+    'grace@phone approve refused',
+    'ada reject accepted',
+    'asked',
+    'ada retry accepted',
+    'asked',
+    'ada rollback accepted',
   ])
   const { hash } = json.evidence.run
   expect(entries[6]).toMatchObject({
-    ...{
-      door: 'cli',
-      comment: 'fine by me',
-      step: 'consent',
-      ask: 1,
-      named: { step: 'consent', ask: 1, hash },
-    },
+    door: 'cli',
+    comment: 'fine by me',
+    step: 'consent',
+    ask: 1,
+    named: { step: 'consent', ask: 1, hash },
     identity: `${process.env['SUDO_USER'] ?? userInfo().username}@${hostname()}`,
   })
   const recorded = (await recordedEvents(recordOf(world), id)).flatMap((event) =>

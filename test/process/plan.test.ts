@@ -171,9 +171,9 @@ describe('a plan changes nothing, and', () => {
     const lines = currentDetails.split('\n')
     expect(lines).toContain('It could run now.')
     expect(lines).toContain('- ▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
-    expect(lines).toContainEqual(
-      expect.stringMatching(/^- \u2003\u2003h2\$ sh -c .*\(script, \d+ lines\).* stop/),
-    )
+    // Commands would bury the steps. The result has them.
+    expect(currentDetails).not.toContain('sh -c')
+    expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')
     expect(lines).toContainEqual(expect.stringMatching(/^- after etcd-2 is healthy on h4/))
     expect(made.verdict).toEqual({ kind: 'ready' })
     expect(made.by).toBe(world.connection.client.options.identity)

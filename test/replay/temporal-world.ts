@@ -12,7 +12,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { Channels } from '../../worker/channels.ts'
-import { holderOf } from '../../worker/holder.ts'
+import { findLockHolder } from '../../worker/holder.ts'
 import { notifyChannels } from '../../worker/notify.ts'
 import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, RunMemo, RunStatus } from '../../workflows/contract/run-api.ts'
 import type { ClusterSnapshot, Durations, Preview } from '../../workflows/contract/plan.ts'
@@ -179,7 +179,7 @@ export async function startTemporalWorld(
         'quorate.probe': beside,
         'quorate.watch': beside,
         'quorate.holder': (request: HolderRequest) =>
-          holderOf(env.client, request, {
+          findLockHolder(env.client, request, {
             signal: Context.current().cancellationSignal,
             heartbeat: () => Context.current().heartbeat(),
           }),

@@ -158,12 +158,29 @@ function arguments_(
   const client = clientUrl(own)
   const all = [...new Set([...members, name])]
   return [
-    ...['--name', name, '--data-dir', own.dataDir, '--initial-cluster-token', token],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer(own), '--initial-advertise-peer-urls', peer(own)],
-    ...['--initial-cluster', all.map((member) => `${member}=${peer(layouts[member])}`).join(',')],
-    ...['--initial-cluster-state', members.includes(name) ? 'new' : 'existing'],
-    ...['--heartbeat-interval', '50', '--election-timeout', '500', '--unsafe-no-fsync'],
+    '--name',
+    name,
+    '--data-dir',
+    own.dataDir,
+    '--initial-cluster-token',
+    token,
+    '--listen-client-urls',
+    client,
+    '--advertise-client-urls',
+    client,
+    '--listen-peer-urls',
+    peer(own),
+    '--initial-advertise-peer-urls',
+    peer(own),
+    '--initial-cluster',
+    all.map((member) => `${member}=${peer(layouts[member])}`).join(','),
+    '--initial-cluster-state',
+    members.includes(name) ? 'new' : 'existing',
+    '--heartbeat-interval',
+    '50',
+    '--election-timeout',
+    '500',
+    '--unsafe-no-fsync',
   ]
 }
 

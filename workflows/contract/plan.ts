@@ -32,14 +32,14 @@ export interface Plan {
   readonly effect: Effect
   readonly by: string
   readonly madeMs: number
-  readonly verdict: Verdict
+  readonly verdict: PlanVerdict
   readonly cluster?: string
   /** The run that holds the cluster's lock now. */
   readonly lockedBy?: LockHolder
   /** The state of the cluster. A run of this plan is refused if it has changed. */
   readonly fingerprint?: Fingerprint
   readonly steps: readonly PlannedStep[]
-  readonly membership?: Membership
+  readonly membership?: PlannedMembership
   /** The questions to people, in order. */
   readonly approvals: readonly PlannedApproval[]
   /** The steps after which a rollback cannot undo everything, and why. */
@@ -49,7 +49,7 @@ export interface Plan {
   readonly durations: Durations
 }
 
-export type Verdict =
+export type PlanVerdict =
   | { readonly kind: 'ready' }
   /** The run would fail because of this step, before it changes anything. Later steps may be missing in the plan. */
   | { readonly kind: 'refused'; readonly step: string; readonly summary: string; readonly why: string }
@@ -65,7 +65,7 @@ export interface PlannedApproval {
   readonly people?: number
 }
 
-export interface Membership {
+export interface PlannedMembership {
   readonly before: ClusterModel
   readonly after: ClusterModel
   readonly differences: readonly MemberDifference[]

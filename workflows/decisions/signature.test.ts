@@ -62,15 +62,13 @@ test.each<[string, Partial<SentDecision>]>([
   ['decision', { decision: 'abort' }],
   ['update', { update: 'update-2' }],
   ...Object.entries({
-    ...{
-      by: 'grace',
-      step: 'other',
-      ask: 2,
-      hash: 'f'.repeat(16),
-      comment: '',
-      door: 'chat:matrix',
-      typed: 'h2',
-    },
+    by: 'grace',
+    step: 'other',
+    ask: 2,
+    hash: 'f'.repeat(16),
+    comment: '',
+    door: 'chat:matrix',
+    typed: 'h2',
     reason: 'more',
     signature: { ...signature, atMs: nowMs + 1 },
   }).map(([name, value]): [string, Partial<SentDecision>] => [

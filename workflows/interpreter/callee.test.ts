@@ -91,7 +91,11 @@ describe('a called runbook', () => {
     )
     const { world } = await play(subject, { answers: { 'c/d': ['refused'] }, decide: () => 'rollback' })
     expect(world.calls.map(({ step, quorum }) => `${step} ${quorum}`)).toEqual([
-      ...['a lost', 'c/b kept', 'c/d kept', 'c/b/undo/ub kept', 'a/undo/ua lost'],
+      'a lost',
+      'c/b kept',
+      'c/d kept',
+      'c/b/undo/ub kept',
+      'a/undo/ua lost',
     ])
   })
 
@@ -212,9 +216,18 @@ describe('a failure in a called runbook', () => {
       { hosts: ['h1', 'h2'] },
     )
     expect(world.called).toEqual([
-      ...['first', 'e[h1]/c/a', 'e[h1]/c/b', 'e[h2]/c/a', 'e[h2]/c/b'],
-      ...['e[h2]/c/undo/uc', 'e[h2]/c/b/undo/ub', 'e[h2]/c/a/undo/ua'],
-      ...['e[h1]/c/undo/uc', 'e[h1]/c/b/undo/ub', 'e[h1]/c/a/undo/ua', 'first/undo/uf'],
+      'first',
+      'e[h1]/c/a',
+      'e[h1]/c/b',
+      'e[h2]/c/a',
+      'e[h2]/c/b',
+      'e[h2]/c/undo/uc',
+      'e[h2]/c/b/undo/ub',
+      'e[h2]/c/a/undo/ua',
+      'e[h1]/c/undo/uc',
+      'e[h1]/c/b/undo/ub',
+      'e[h1]/c/a/undo/ua',
+      'first/undo/uf',
     ])
     expect(world.calls.filter(({ step }) => step.endsWith('/ua')).map((one) => one.with)).toEqual([
       { of: 'h2' },

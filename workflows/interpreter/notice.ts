@@ -1,7 +1,7 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import type { Json, NotifyStep } from '../../dsl/program/program.ts'
 import type { Notice, StepResult, NoticeResult } from '../contract/ports.ts'
-import { textOf } from './summary.ts'
+import { renderText } from './summary.ts'
 import { messageOf, shortened } from '../../dsl/util/text.ts'
 import { isJsonList, type Values } from '../../dsl/util/json.ts'
 
@@ -15,7 +15,7 @@ export function noticeOf(
   summary: string,
   values: Values,
 ): Notice | NoticeResult {
-  const notice = { step: path, summary, text: shortened(textOf(step.message, values), 4000) }
+  const notice = { step: path, summary, text: shortened(renderText(step.message, values), 4000) }
   if (step.to === undefined) return notice
   try {
     return { ...notice, to: channelsOf(render(step.to, values)) }

@@ -20,7 +20,7 @@ import { callWithOverrides } from './override.ts'
 import type { StepContext } from './step-context.ts'
 import type { ActionCall, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
-import { textOf } from './summary.ts'
+import { renderText } from './summary.ts'
 import { waitMsOf } from './wait.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
@@ -81,7 +81,7 @@ export class Performer {
       return await this.#call(step, context, call, step.retry ?? once)
     } catch (error) {
       if (!(error instanceof StepFailure) || !step.else) throw error
-      throw new StepFailure(error.kind, `${textOf(step.else, context.scope.values())} (${error.message})`)
+      throw new StepFailure(error.kind, `${renderText(step.else, context.scope.values())} (${error.message})`)
     }
   }
 
@@ -140,7 +140,7 @@ function rendered(templates: Readonly<Record<string, Template>>, { scope }: Step
 
 function assertAll(step: AssertStep, { scope }: StepContext): Json {
   const broken = step.assert.find(({ that }) => !orStepFailure(() => holds(that, scope.values())))
-  if (broken) throw new StepFailure('refused', textOf(broken.else, scope.values()))
+  if (broken) throw new StepFailure('refused', renderText(broken.else, scope.values()))
   return null
 }
 

@@ -15,7 +15,7 @@ export const summaryOf = (step: Step, actions: Actions, values: Values): string 
   oneLine(titled(step, actions, values), 200)
 
 /** Fills a template. `…` stands for each part that cannot be evaluated. */
-export function textOf(template: Template, values: Values): string {
+export function renderText(template: Template, values: Values): string {
   if (template.kind !== 'text') return evaluated(template, values)
   return template.parts
     .map((part) =>
@@ -25,10 +25,10 @@ export function textOf(template: Template, values: Values): string {
 }
 
 function titled(step: Step, actions: Actions, values: Values): string {
-  const title = titleOf(step, actions, (template) => textOf(template, values))
+  const title = titleOf(step, actions, (template) => renderText(template, values))
   if (step.name !== undefined) return title
   if (step.kind === 'assert') return `${title} ${lastOf(step.key)}`
-  if (step.kind === 'notify') return `${title}: ${textOf(step.message, values)}`
+  if (step.kind === 'notify') return `${title}: ${renderText(step.message, values)}`
   if (step.kind === 'wait') return waitSummary(step, values)
   return step.kind === 'steps' ? lastOf(step.key) : title
 }

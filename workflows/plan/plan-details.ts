@@ -3,7 +3,7 @@ import { argvText } from '../../dsl/util/argv-text.ts'
 import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
-import type { Plan, PlannedChange, PlannedStep, Verdict } from '../contract/plan.ts'
+import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/plan.ts'
 
 /** A plan as Markdown, for the workflow's current details. Texts from runbooks, inputs and hosts are escaped. */
 export function planDetails(plan: Plan, start: readonly string[] = []): string {
@@ -80,7 +80,7 @@ const listed = (title: string, items: readonly string[]): string =>
         .map((item) => `- ${escaped(item, longText)}`)
         .join('\n')}`
 
-function lines(all: readonly PlannedStep[], said?: Verdict): readonly string[] {
+function lines(all: readonly PlannedStep[], said?: PlanVerdict): readonly string[] {
   const steps = shownSteps(all, said?.kind === 'refused' ? said.step : undefined)
   const rest = steps.length - mostSteps
   return [
@@ -89,7 +89,7 @@ function lines(all: readonly PlannedStep[], said?: Verdict): readonly string[] {
   ]
 }
 
-function mark(step: PlannedStep, said?: Verdict): string {
+function mark(step: PlannedStep, said?: PlanVerdict): string {
   const { asks, effect, gate, certainty } = step
   if (isRefused(step, said)) return '✖'
   if (asks !== undefined) return '?'
@@ -99,10 +99,10 @@ function mark(step: PlannedStep, said?: Verdict): string {
   return certainty === 'sure' ? '✔' : '…'
 }
 
-const isRefused = ({ step }: PlannedStep, said?: Verdict): boolean =>
+const isRefused = ({ step }: PlannedStep, said?: PlanVerdict): boolean =>
   said?.kind === 'refused' && said.step === step
 
-function line(step: PlannedStep, verdict?: Verdict): string {
+function line(step: PlannedStep, verdict?: PlanVerdict): string {
   const { summary, happens, effect, standing, preview } = step
   const said = [
     ...(happens === 'perhaps' ? ['perhaps'] : []),

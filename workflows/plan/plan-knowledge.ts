@@ -126,17 +126,17 @@ export function doubtOf(one: Prediction<unknown>): Doubt | undefined {
 }
 
 /** The certainty of a line in the plan. */
-export interface Mark {
+export interface PlanMark {
   readonly certainty: Certainty
   readonly because?: string
 }
 
-export const markOf = (doubt: Doubt | undefined): Mark =>
+export const markOf = (doubt: Doubt | undefined): PlanMark =>
   doubt === undefined
     ? { certainty: 'sure' }
     : { certainty: doubt.kind === 'now' ? 'now' : 'unknown', because: doubt.because }
 
-export const certaintyOf = (one: Prediction<unknown>): Mark =>
+export const certaintyOf = (one: Prediction<unknown>): PlanMark =>
   one.kind === 'wrong' ? { certainty: 'sure' } : markOf(doubtOf(one))
 
 export const conditionOf = ({ source }: Expression, one: Prediction<boolean>): Condition => ({

@@ -1,13 +1,13 @@
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import type { StepContext } from '../interpreter/step-context.ts'
-import type { Condition, PlannedStep, PlanPorts, Verdict } from '../contract/plan.ts'
+import type { Condition, PlannedStep, PlanPorts, PlanVerdict } from '../contract/plan.ts'
 import { type Doubt, type Doubts, knownValues, markOf, predictEach } from './plan-knowledge.ts'
 import type { PlanNotes } from './plan-notes.ts'
 import type { ActionCall, FailureKind } from '../contract/ports.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import type { InitialValues } from '../interpreter/scope.ts'
-import { summaryOf, textOf } from '../interpreter/summary.ts'
+import { summaryOf, renderText } from '../interpreter/summary.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
 export interface PlanStart {
@@ -35,9 +35,9 @@ export interface PlanContext extends StepContext {
 
 /** The run would end at this step, so the plan ends there too. */
 export class WouldEnd extends Error {
-  readonly verdict: Verdict
+  readonly verdict: PlanVerdict
 
-  constructor(verdict: Verdict) {
+  constructor(verdict: PlanVerdict) {
     super(verdict.kind)
     this.verdict = verdict
   }
@@ -121,7 +121,7 @@ export class PlanLines {
     if (step.kind !== 'uses') this.#noteNoReturn(step, here)
     return {
       ...(undo !== undefined && { undo }),
-      ...(step.noReturn !== undefined && { noReturn: textOf(step.noReturn, values) }),
+      ...(step.noReturn !== undefined && { noReturn: renderText(step.noReturn, values) }),
     }
   }
 
@@ -148,7 +148,7 @@ export class PlanLines {
 
   #noteNoReturn(step: Step, here: PlanContext): void {
     if (step.noReturn === undefined) return
-    const why = textOf(step.noReturn, knownValues(here))
+    const why = renderText(step.noReturn, knownValues(here))
     this.notes.noReturn.push({ step: here.path, summary: this.summary(step, here), why })
   }
 

@@ -5,7 +5,7 @@ import {
   sameModel,
   standingOf,
 } from '../../dsl/inventory/cluster-model.ts'
-import type { Membership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
+import type { PlannedMembership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
 import type { EndedSteps, UpcomingChange } from '../contract/preflight.ts'
 
 /** Everything a plan says: its steps in order, the predicted membership, and the questions that stay open. */
@@ -23,7 +23,7 @@ export class PlanNotes {
   /** Summaries of the steps whose commands depend on the steps before them. */
   readonly #dependent = new Set<string>()
   #model: ClusterModel | undefined
-  #lowest: Membership['lowest'] | undefined
+  #lowest: PlannedMembership['lowest'] | undefined
 
   constructor(model: ClusterModel | undefined, report: (steps: readonly PlannedStep[]) => void) {
     this.#before = model
@@ -79,7 +79,7 @@ export class PlanNotes {
     return standing
   }
 
-  #lower(reached: Membership['lowest']): void {
+  #lower(reached: PlannedMembership['lowest']): void {
     if (this.#lowest === undefined || reached.margin < this.#lowest.margin) this.#lowest = reached
   }
 
@@ -103,7 +103,7 @@ export class PlanNotes {
     }
   }
 
-  #membership(): Membership | undefined {
+  #membership(): PlannedMembership | undefined {
     if (this.#before === undefined || this.#model === undefined || this.#lowest === undefined)
       return undefined
     return {

@@ -18,7 +18,7 @@ import {
   conditionOf,
   doubtOf,
   knownValues,
-  type Mark,
+  type PlanMark,
   markOf,
   predictAll,
   predictExpression,
@@ -26,7 +26,7 @@ import {
   type Prediction,
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
-import { textOf } from '../interpreter/summary.ts'
+import { renderText } from '../interpreter/summary.ts'
 import { recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
@@ -103,7 +103,7 @@ export class PlanSteps {
       const condition = conditionOf(that, one)
       if (one.kind === 'wrong') return { ...condition, holds: false, message: one.message }
       if (one.kind === 'unknown' || one.value) return condition
-      return { ...condition, message: textOf(otherwise, knownValues(here)) }
+      return { ...condition, message: renderText(otherwise, knownValues(here)) }
     })
     const broken = asserts.find((one) => one.holds === false)
     if (broken === undefined) {
@@ -117,7 +117,7 @@ export class PlanSteps {
   }
 
   set(step: SetStep, here: PlanContext): void {
-    let mark: Mark = { certainty: 'sure' }
+    let mark: PlanMark = { certainty: 'sure' }
     for (const [name, template] of Object.entries(step.set)) {
       const one = predictTemplate(template, here)
       if (one.kind === 'wrong') return this.#lines.addFailing(step, here, one)
@@ -130,7 +130,7 @@ export class PlanSteps {
   }
 
   ask(step: ApproveStep | ManualStep, here: PlanContext): void {
-    const asks = textOf(step.message, knownValues(here))
+    const asks = renderText(step.message, knownValues(here))
     const people = step.kind === 'approve' ? step.people : undefined
     this.#lines.notes.approvals.push({
       step: here.path,

@@ -279,8 +279,13 @@ describe('groups, loops and calls', () => {
     )
     expect(steps.map(({ step, happens }) => `${step} ${happens}`)).toEqual([
       'd yes',
-      ...['known yes', 'known[h1] yes', 'known[h1]/x yes', 'known[h2] yes', 'known[h2]/x yes'],
-      ...['open yes', 'open/y perhaps'],
+      'known yes',
+      'known[h1] yes',
+      'known[h1]/x yes',
+      'known[h2] yes',
+      'known[h2]/x yes',
+      'open yes',
+      'open/y perhaps',
     ])
   })
 

@@ -4,14 +4,14 @@ import type { CallStep, ForEachStep, Step } from '../../dsl/program/program.ts'
 import { enteredCallee, foreseenCallee } from '../interpreter/callee.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import { contextOf, itemsOf, iterations, partContext, rootContext } from '../interpreter/step-context.ts'
-import type { Plan, Verdict } from '../contract/plan.ts'
+import type { Plan, PlanVerdict } from '../contract/plan.ts'
 import { PlanChanges } from './plan-changes.ts'
 import {
   certaintyOf,
   conditionOf,
   doubtOf,
   Doubts,
-  type Mark,
+  type PlanMark,
   predictEach,
   predictExpression,
 } from './plan-knowledge.ts'
@@ -65,7 +65,7 @@ export class Planner {
   async plan(): Promise<Planned> {
     const { program, given } = this.#start
     const root = rootContext(Scope.of(given), program.quorum)
-    let verdict: Verdict = { kind: 'ready' }
+    let verdict: PlanVerdict = { kind: 'ready' }
     try {
       await this.#walk(program.steps, { ...root, doubts: new Doubts(), depth: 0, happens: 'yes' })
     } catch (error) {
@@ -129,7 +129,7 @@ export class Planner {
     }
   }
 
-  #header(kind: 'rescue' | 'always' | 'iteration', here: PlanContext, summary: string, mark: Mark): void {
+  #header(kind: 'rescue' | 'always' | 'iteration', here: PlanContext, summary: string, mark: PlanMark): void {
     const { path, depth, happens } = here
     this.notes.add({ step: path, kind, summary, depth, happens, ...mark })
   }

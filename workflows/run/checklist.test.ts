@@ -71,10 +71,8 @@ test('a wait shows its start and end', () => {
 test('an approval shows the whole message, and how to answer', () => {
   const asking: Waiting = {
     ...waiting,
-    ...{
-      failure: { ...waiting.failure, message: 'nobody had approved it', summary: 'lose data' },
-      withheld: {},
-    },
+    failure: { ...waiting.failure, message: 'nobody had approved it', summary: 'lose data' },
+    withheld: {},
     approval: { message: '', markdown: '| host | lost |\n|---|---|\n| h1 | **all** |' },
     offers: ['approve', 'reject', 'rollback', 'abort'],
   }

@@ -99,8 +99,15 @@ campaignTest('so does a run with `rescue` and `always` steps', async () => {
   const handle = await world.start('mended', { memo: everyStep })
   await handle.result()
   expect(stepsOf(handle)).toEqual([
-    ...['g/a', 'g/b', 'g/rescue/r', 'g/rescue/s'],
-    ...['g/always/y', 'g/always/h/x', 'g/always/h/w', 'g/always/z', 'last'],
+    'g/a',
+    'g/b',
+    'g/rescue/r',
+    'g/rescue/s',
+    'g/always/y',
+    'g/always/h/x',
+    'g/always/h/w',
+    'g/always/z',
+    'last',
   ])
   expect(world.calls.findLast(({ step }) => step === 'g/always/z')?.with).toEqual({ what: 'rescued' })
   world.on('do', () => ({}))

@@ -11,7 +11,7 @@ const [mostOutputs, mostItems, longest] = [20, 12, 600]
 /** The outputs of a run as paragraphs of Markdown. Empty ones are left out. The result of the workflow has all. */
 export function outputLines(outputs: Outputs): readonly string[] {
   const lines = Object.entries(outputs).flatMap(([name, value]) => {
-    const text = textOf(value)
+    const text = outputText(value)
     return text === '' ? [] : [`**${escaped(name)}**:${text}`]
   })
   let size = 0
@@ -19,7 +19,7 @@ export function outputLines(outputs: Outputs): readonly string[] {
   return shown.length === lines.length ? shown : [...shown, 'The result of this workflow has more.']
 }
 
-function textOf(value: Json): string {
+function outputText(value: Json): string {
   if (value === null || value === '') return ''
   if (isJsonMap(value) && typeof value['command'] === 'string')
     return value['command'] && ` ${codeSpan(value['command'], longest)}`

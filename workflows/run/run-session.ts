@@ -63,7 +63,7 @@ export class RunSession implements Decidable {
   #given: readonly Decision[] = []
   readonly journal: Journal
   #toldPhase: RunPhase | undefined
-  #sight: ClusterStatus | undefined
+  #clusterStatus: ClusterStatus | undefined
   #availability: Availability | undefined
   #recovery: Recovery | undefined
   #outputs: readonly string[] | undefined
@@ -258,7 +258,7 @@ export class RunSession implements Decidable {
 
   /** Keeps the members that a step has read. */
   saw(members: readonly MemberStatus[] | undefined): void {
-    if (members !== undefined) this.#sight = { atMs: Date.now(), members }
+    if (members !== undefined) this.#clusterStatus = { atMs: Date.now(), members }
   }
 
   measured(availability: Availability): void {
@@ -284,7 +284,7 @@ export class RunSession implements Decidable {
       ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
       cancelRequested: this.cancelRequested,
       decisions: offered(this),
-      ...(this.#sight ? { sight: this.#sight } : {}),
+      ...(this.#clusterStatus ? { sight: this.#clusterStatus } : {}),
       ...(this.#availability ? { availability: this.#availability } : {}),
       ...(this.#recovery && { recovery: this.#recovery }),
     }

@@ -198,7 +198,7 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
     heartbeatTimeoutMs,
     ...(loaded.preflight && { preflight }),
     canGoOn: (reached) => canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
-    goOn: (reached) => goOn(session, { ...carried, state: reached }, input, monitor),
+    goOn: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
   })
   const { id, runbook } = session.identity
   return interpret(program, { inputs, run: { id, runbook, startedAt } }, ports, state, override)
@@ -213,7 +213,7 @@ const handedOver = (session: RunSession, carried: Carried): Carried => ({
  * Continues the run as new, after the probe has ended. Returns instead if people sent an update or a cancel meanwhile,
  * because the new execution would not know of it.
  */
-async function goOn(
+async function continueRunAsNew(
   session: RunSession,
   carried: Carried,
   input: Json | undefined,

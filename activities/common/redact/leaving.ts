@@ -1,7 +1,7 @@
 import { secrets } from './secrets.ts'
 
 /** Runs a function whose result leaves this process. Redacts secrets in its result and in its errors. */
-export async function leaving<Result>(run: () => Promise<Result>): Promise<Result> {
+export async function withRedaction<Result>(run: () => Promise<Result>): Promise<Result> {
   try {
     const result = await run()
     return typeof result === 'object' && result !== null ? secrets.json(result) : result

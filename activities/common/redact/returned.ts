@@ -11,16 +11,16 @@ export const returnsInput = z
   .meta({ literal: 'Write the type itself.' })
   .default('text')
 
-export type Returns = z.output<typeof returnsInput>
+export type ReturnsInput = z.output<typeof returnsInput>
 
 /** Returns the reason why `returns` is not a type, or `undefined`. */
-export function whyNoType(returns: Returns): string | undefined {
+export function whyNoType(returns: ReturnsInput): string | undefined {
   const schema = typeof returns === 'string' ? undefined : schemaOfReturns({ json: asJson(returns.json) })
   return typeof schema === 'string' ? schema : undefined
 }
 
 /** Reads a result in its declared type. Throws `WrongResult`. */
-export function readReturned(returns: Returns, output: string): Json {
+export function readReturned(returns: ReturnsInput, output: string): Json {
   const text = output.replace(/\r?\n$/, '')
   if (returns === 'text') return text
   if (returns === 'lines') return text === '' ? [] : text.split(/\r?\n/)

@@ -7,13 +7,13 @@ import { secrets } from './secrets.ts'
  * Reads a secret from the environment variable or the file that a reference (`env:NAME` or `file:PATH`) names. The
  * secret is redacted from then on. `where` says where the reference stands. Throws `InputError` if there is no secret.
  */
-export async function secretValue(reference: string, where: string): Promise<string> {
+export async function resolveSecret(reference: string, where: string): Promise<string> {
   const found = await readSecret(reference, where)
   if ('why' in found) throw new InputError(found.why)
   return found.value
 }
 
-/** Reads a secret that is an input of an action, like `secretValue`. Throws `RefusedError` if there is none. */
+/** Reads a secret that is an input of an action, like `resolveSecret`. Throws `RefusedError` if there is none. */
 export async function requireSecret(reference: string, where: string): Promise<string> {
   const found = await readSecret(reference, where)
   if ('why' in found) throw new RefusedError(found.why, { precondition: 'secrets-readable' })

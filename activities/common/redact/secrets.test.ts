@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
 import { encodedForms } from './encodings.ts'
-import { leaving } from './leaving.ts'
+import { withRedaction } from './leaving.ts'
 import { createSecrets, secrets as own } from './secrets.ts'
 
 const canary = 'c4n4ry/\'"+ü% x'
@@ -173,7 +173,12 @@ describe('text that looks like a secret', () => {
 
   test('includes the argument after a password option, and the value of a password field', () => {
     expect(secrets.argv(['etcdctl', '--user', 'root:x', '--password', 'y', 'get'])).toEqual([
-      ...['etcdctl', '--user', 'root:‹redacted password›', '--password', '‹redacted password›', 'get'],
+      'etcdctl',
+      '--user',
+      'root:‹redacted password›',
+      '--password',
+      '‹redacted password›',
+      'get',
     ])
     expect(
       secrets.json({ argv: ['curl', '-u', 'me:pw'], password: 'x', ref: { password: 'env:X' } }),
@@ -199,12 +204,14 @@ test('leaving redacts an error and its causes, and keeps its class', async () =>
   own.add('of this test', 'leaving-canary-1')
   const cause = new TypeError('at leaving-canary-1')
   const error = new RangeError('no leaving-canary-1', { cause })
-  const told: unknown = await leaving(() => Promise.reject(error)).catch((thrown: unknown) => thrown)
+  const told: unknown = await withRedaction(() => Promise.reject(error)).catch((thrown: unknown) => thrown)
   expect(told).toBe(error)
   expect(told).toMatchObject({
     message: 'no ‹redacted of this test›',
     cause: { message: 'at ‹redacted of this test›' },
   })
   expect(`${error.stack} ${cause.stack}`).not.toContain('leaving-canary-1')
-  expect(await leaving(async () => ({ a: ['leaving-canary-1'] }))).toEqual({ a: ['‹redacted of this test›'] })
+  expect(await withRedaction(async () => ({ a: ['leaving-canary-1'] }))).toEqual({
+    a: ['‹redacted of this test›'],
+  })
 })

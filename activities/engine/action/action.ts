@@ -8,7 +8,7 @@ import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
-import type { Ended, Program } from '../../common/run-program.ts'
+import type { ProgramResult, LocalCommand } from '../../common/run-program.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** The clients that the built-in system adds to every context. It declares them itself, by merging into this interface. */
@@ -37,9 +37,9 @@ export interface ActionContext extends SystemClients {
   /** Sends an HTTP request from the worker. */
   http(request: HttpRequest): Promise<HttpAnswer>
   /** Runs an activity of other workers, once for each key, and returns its result. */
-  elsewhere(call: ElsewhereCall): Promise<Json>
+  callExternalActivity(call: ExternalActivityCall): Promise<Json>
   /** Runs a program on the worker's machine. */
-  program(program: Program): Promise<Ended>
+  program(program: LocalCommand): Promise<ProgramResult>
   /** Writes files of the worker, such as the inventory. */
   readonly files: WorkerFiles
   /** Aborts when the run is cancelled, the worker stops or the attempt times out. */
@@ -49,7 +49,7 @@ export interface ActionContext extends SystemClients {
 }
 
 /** The input of the workflow `quorateActivity`, with the key of the job. */
-export type ElsewhereCall = ElsewhereRequest & { readonly key: string }
+export type ExternalActivityCall = ElsewhereRequest & { readonly key: string }
 
 export interface WorkerFiles {
   /** Replaces a file atomically. Copies the former one to `copy`, unless that exists already. */
@@ -130,9 +130,9 @@ export interface PreparedAction {
   /** The member that a `disrupt` action takes out of service. The engine's guard checks it first. */
   readonly disrupts?: Disruption | Pause | Removal
   /** The cluster whose data the action copies. The engine's guard first checks that the data is right. */
-  readonly takes?: Taking
+  readonly copiesData?: DataCopy
   /** Predicts the cluster after the action succeeded. Missing if the action changes nothing that the model contains. */
-  readonly foresees?: (model: ClusterModel) => ClusterModel
+  readonly predict?: (model: ClusterModel) => ClusterModel
   /** The action makes at most one change, so a plan that shows one is complete. */
   readonly oneChange?: true
 }
@@ -159,7 +159,7 @@ export interface Removal {
 }
 
 /** The action copies all data of a cluster: from one of its members to a backup, or from the leader to a new member. */
-export interface Taking {
+export interface DataCopy {
   readonly cluster: string
   readonly by: 'backup' | 'member'
 }
@@ -182,11 +182,11 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal
-  readonly takes?: (input: z.output<In>) => Taking
+  readonly copiesData?: (input: z.output<In>) => DataCopy
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   readonly typedByStep?: true
   readonly opaque?: true
-  readonly foresees?: (input: z.output<In>, model: ClusterModel) => ClusterModel
+  readonly predict?: (input: z.output<In>, model: ClusterModel) => ClusterModel
   readonly oneChange?: true
 }
 
@@ -230,8 +230,8 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     run,
     probe,
     disrupts,
-    takes,
-    foresees,
+    copiesData,
+    predict,
     oneChange,
   }: Definition<In, Out>,
   raw: unknown,
@@ -245,8 +245,8 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disrupts && { disrupts: disrupts(input) }),
-    ...(takes && { takes: takes(input) }),
-    ...(foresees && { foresees: (model: ClusterModel) => foresees(input, model) }),
+    ...(copiesData && { copiesData: copiesData(input) }),
+    ...(predict && { predict: (model: ClusterModel) => predict(input, model) }),
     ...(oneChange && { oneChange }),
   }
 }

@@ -2,7 +2,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import type { ClusterSnapshot } from '../../../workflows/contract/plan.ts'
-import type { ActionContext, Disruption, Pause, Removal, Taking } from './action.ts'
+import type { ActionContext, Disruption, Pause, Removal, DataCopy } from './action.ts'
 
 /** The reason why a guard refuses an action, as a sentence. */
 export interface Refusal {
@@ -21,7 +21,7 @@ export interface ClusterKind {
     disruption: Disruption | Pause | Removal,
   ): Promise<readonly Refusal[]>
   /** Before data is copied: checks that it is the right data. */
-  guardTaking(context: ActionContext, taking: Taking): Promise<readonly Refusal[]>
+  guardDataCopy(context: ActionContext, taking: DataCopy): Promise<readonly Refusal[]>
   /** Before a runbook with `quorum: lost` does harm: checks that the quorum is lost. */
   guardQuorumLost(context: ActionContext, cluster: string): Promise<readonly Refusal[]>
   /** The cluster as a plan sees it. Members that do not answer are included. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import type { EtcdCluster, EtcdEndpoint } from '../../etcd/client/cluster.ts'
 import { changeRecord, previewFiles, previewHost } from './preview-context.ts'
 import { previewCluster } from '../../etcd/client/preview.ts'
-import type { Command, RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Lists the calls that reach the host or the cluster. A change must never be among them. */
 function spied() {
@@ -11,7 +11,7 @@ function spied() {
     name: 'h1',
     address: '127.0.0.1',
     workDir: '/w',
-    exec: async ({ argv }: Command) => {
+    exec: async ({ argv }: RemoteCommand) => {
       reached.push(`exec ${argv.join(' ')}`)
       return { code: 0, stdout: 'out', stderr: '' }
     },

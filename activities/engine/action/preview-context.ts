@@ -1,9 +1,9 @@
 import type { PlannedChange } from '../../../workflows/contract/plan.ts'
-import type { ElsewhereCall, WorkerFiles } from './action.ts'
-import type { Program } from '../../common/run-program.ts'
+import type { ExternalActivityCall, WorkerFiles } from './action.ts'
+import type { LocalCommand } from '../../common/run-program.ts'
 import { SshHost } from '../../host/ssh/hosts.ts'
 import type { HttpRequest } from '../../common/http/client.ts'
-import type { Command, Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { RemoteCommand, Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** The changes that an action would have made, in order. */
 export interface ChangeRecord {
@@ -44,7 +44,12 @@ export function stopAt(record: ChangeRecord, change: PlannedChange): never {
 /** Runs only commands marked `reads`. A job is noted and counts as successful, but its output is unknown. */
 export function previewHost(host: RemoteHost, record: ChangeRecord): RemoteHost {
   const { name, address, workDir } = host
-  const command = ({ argv: whole, shown: argv = whole, stdin = '', privileged }: Command): PlannedChange => ({
+  const command = ({
+    argv: whole,
+    shown: argv = whole,
+    stdin = '',
+    privileged,
+  }: RemoteCommand): PlannedChange => ({
     kind: 'command',
     host: name,
     argv: privileged === true && host instanceof SshHost ? host.privilegedArgv(argv) : argv,
@@ -84,12 +89,18 @@ export function previewFiles(record: ChangeRecord): WorkerFiles {
   }
 }
 
-export async function previewProgram({ argv, stdin = '' }: Program, record: ChangeRecord): Promise<never> {
+export async function previewProgram(
+  { argv, stdin = '' }: LocalCommand,
+  record: ChangeRecord,
+): Promise<never> {
   const stdinBytes = Buffer.byteLength(stdin)
   return stopAt(record, { kind: 'command', host: 'the machine of the worker', argv, stdinBytes })
 }
 
-export function previewElsewhere({ queue, activity, input }: ElsewhereCall, record: ChangeRecord): never {
+export function previewElsewhere(
+  { queue, activity, input }: ExternalActivityCall,
+  record: ChangeRecord,
+): never {
   return stopAt(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input })
 }
 
@@ -101,4 +112,3 @@ export async function previewHttp(
   const { host, origin, pathname } = new URL(url)
   return stopAt(record, { kind: 'call', host, call: `${method} ${origin}${pathname}`, request: body })
 }
-

@@ -43,13 +43,13 @@ export interface Recorder {
    * Records something before it is done. Resolves once the event and all earlier ones are durable. If that fails, this
    * call and all later ones throw, and the attempt must stop. `effect` means that the caller makes a change next.
    */
-  intent(entry: Entry, effect?: 'effect'): Promise<void>
+  intent(entry: RecordEntry, effect?: 'effect'): Promise<void>
   /** Records an outcome. If that fails, keeps it for the next write. Never throws. */
-  outcome(entry: Entry): Promise<void>
+  outcome(entry: RecordEntry): Promise<void>
   /** Records what changed nothing. It goes with the next write, or after a second, because each write waits for a disk. */
-  later(entry: Entry): Promise<void>
+  later(entry: RecordEntry): Promise<void>
   /** Records the end of the attempt, with retries. Returns the error if that fails. */
-  last(entries: readonly Entry[]): Promise<unknown>
+  last(entries: readonly RecordEntry[]): Promise<unknown>
   /** Notes a change that has no event. */
   touch(): void
   /** The error after which the attempt must stop. */
@@ -62,11 +62,10 @@ export type MakeEntry = <Name extends EventName>(
   name: Name,
   data: EventData[Name],
   more?: { readonly host?: string; readonly blobs?: readonly Uint8Array[] },
-) => Entry
+) => RecordEntry
 
-export interface Entry {
+export interface RecordEntry {
   readonly event: NewEvent
   /** The contents of the digests in the event. */
   readonly blobs: readonly Uint8Array[]
 }
-

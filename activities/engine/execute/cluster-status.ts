@@ -3,19 +3,19 @@ import type { Environment } from '../action/environment.ts'
 import { asJson } from '../../common/as-json.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { kindOf } from './kind-of.ts'
-import { readingContext } from './reading-context.ts'
+import { createReadingContext } from './reading-context.ts'
 
 /**
  * Returns a cluster's model and fingerprint, for a plan or for the run that carries a plan out. Throws `InputError` if
  * the cluster is not in the inventory.
  */
-export async function clusterStatusIn(
+export async function takeClusterSnapshot(
   environment: Environment,
   { cluster: name, carries }: ClusterRequest,
   signal: AbortSignal,
 ): Promise<ClusterSnapshot> {
   const run = { id: carries?.run ?? '', key: carries?.key ?? '', runbook: '', hash: '', cluster: name }
-  const context = await readingContext(environment, { run }, signal)
+  const context = await createReadingContext(environment, { run }, signal)
   const cluster = clusterNamed(context.inventory, name)
   const snapshot = await kindOf(environment, context.inventory, name).snapshot(context, cluster)
   if (carries !== undefined)

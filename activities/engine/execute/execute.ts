@@ -1,7 +1,13 @@
 import { ApplicationFailure } from '@temporalio/common'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind, GateCall } from '../../../workflows/contract/ports.ts'
-import type { Action, ActionContext, ElsewhereCall, PreparedAction, Progress } from '../action/action.ts'
+import type {
+  Action,
+  ActionContext,
+  ExternalActivityCall,
+  PreparedAction,
+  Progress,
+} from '../action/action.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { asJson } from '../../common/as-json.ts'
 import type { Environment } from '../action/environment.ts'
@@ -10,11 +16,11 @@ import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../.
 import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
-import { guarded, harms, oneDisruption, refuseOtherCluster } from './guards.ts'
+import { runGuards, harms, acquireDisruptionLock, refuseOtherCluster } from './guards.ts'
 import { kindOf } from './kind-of.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { commandObserver } from './observers.ts'
-import { type Ended, recordedCall, type RecordedCall } from './recorded-call.ts'
+import { type ActionEnd, recordedCall, type RecordedCall } from './recorded-call.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
@@ -33,7 +39,7 @@ export interface Attempt {
   /** Returns the reason why the run does not hold the cluster's lock, or undefined if it does. */
   readonly whyUnlocked?: (cluster: string, signal: AbortSignal) => Promise<string | undefined>
   /** Runs an activity of other workers. */
-  readonly elsewhere?: (call: ElsewhereCall, signal: AbortSignal) => Promise<Json>
+  readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
 
 /**
@@ -50,7 +56,7 @@ export async function executeAction(
   const heartbeat = startHeartbeat(attempt)
   const record = recordedCall({ action, request, environment, attempt })
   try {
-    const ended = await perform({ action, request, environment, attempt, record, onProgress: heartbeat.show })
+    const ended = await execute({ action, request, environment, attempt, record, onProgress: heartbeat.show })
     await record.ended(ended)
     return ended.output
   } catch (error) {
@@ -58,7 +64,7 @@ export async function executeAction(
       await record.cancelled(messageOf(error))
       throw attempt.signal.reason
     }
-    const known = classified(action, record.stopped() ?? error)
+    const known = classifyError(action, record.stopped() ?? error)
     throw toFailure(action, await record.failed(kinds[known.name], known))
   } finally {
     heartbeat.stop()
@@ -69,7 +75,7 @@ export async function executeAction(
  * Converts an error to a failure that Temporal does not retry. `type` is its class, and `details[0]` contains its kind.
  */
 export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknown): ApplicationFailure {
-  const known = classified(action, error)
+  const known = classifyError(action, error)
   return ApplicationFailure.create({
     message: known.message,
     type: known.name,
@@ -97,7 +103,7 @@ export const kinds: Readonly<Record<Classified['name'], FailureKind>> = {
  * Converts an error to one of the four known classes. An unexpected error is a bug in Quorate, and leaves the outcome
  * of a change unknown. A read changes nothing, so its outcome is never unknown.
  */
-export function classified({ name, effect }: Pick<Action, 'name' | 'effect'>, error: unknown): Classified {
+export function classifyError({ name, effect }: Pick<Action, 'name' | 'effect'>, error: unknown): Classified {
   if (error instanceof InputError || error instanceof RefusedError || error instanceof ActionError)
     return error
   const known = error instanceof UnknownOutcomeError
@@ -115,42 +121,38 @@ interface Call {
   readonly attempt: Attempt
 }
 
-interface Performance extends Call {
+interface ActionExecution extends Call {
   readonly record: RecordedCall
   readonly onProgress: (progress: Progress) => void
 }
 
-async function perform(performance: Performance): Promise<Ended> {
-  const { action, request, attempt, record } = performance
+async function execute(execution: ActionExecution): Promise<ActionEnd> {
+  const { action, request, attempt, record } = execution
   const prepared = action.prepare(request.with)
-  if (request.gate) return { name: 'action.done', output: await runGate(performance, prepared, request.gate) }
+  if (request.gate) return { name: 'action.done', output: await runGate(execution, prepared, request.gate) }
   await record.begin()
   const limits = {
     ms: attempt.timeoutMs ?? action.timeoutMs,
     signal: AbortSignal.any([attempt.signal, record.signal]),
   }
-  return withinTime(limits, (signal) => runOnce(performance, prepared, signal), timedOut(action, limits.ms))
+  return withinTime(limits, (signal) => runOnce(execution, prepared, signal), timedOut(action, limits.ms))
 }
 
 async function runOnce(
-  performance: Performance,
+  execution: ActionExecution,
   prepared: PreparedAction,
   signal: AbortSignal,
-): Promise<Ended> {
-  const context = await contextFor(performance, signal)
+): Promise<ActionEnd> {
+  const context = await contextFor(execution, signal)
   const found = await prepared.probe?.(context)
   if (found !== undefined) return { name: 'action.found', output: asJson(found) }
-  const { action, request, attempt } = performance
+  const { action, request, attempt } = execution
   refuseOtherCluster(action, prepared, request)
-  const release = oneDisruption(context, prepared.disrupts?.cluster)
+  const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
     if (harms(action)) await refuseUnlocked(attempt, request, signal)
     await requirePreconditions(prepared, context)
-    await recordGuard(
-      performance,
-      prepared,
-      await guarded(action, prepared, context, performance.environment),
-    )
+    await recordGuard(execution, prepared, await runGuards(action, prepared, context, execution.environment))
     return { name: 'action.done', output: asJson(await prepared.run(context)) }
   } finally {
     release()
@@ -170,7 +172,7 @@ async function refuseUnlocked(
 
 /** Records that the guard passed, or the refusals that a person has overridden. */
 async function recordGuard(
-  { record, request: { overrides = [] } }: Performance,
+  { record, request: { overrides = [] } }: ActionExecution,
   { disrupts }: PreparedAction,
   overridden: readonly Refusal[],
 ): Promise<void> {
@@ -181,8 +183,8 @@ async function recordGuard(
   if (disrupts && overridden.length === 0) await record.guard('guard.passed', { asked: asJson(disrupts) })
 }
 
-async function runGate(performance: Performance, prepared: PreparedAction, gate: GateCall): Promise<Json> {
-  const { action, attempt, record, onProgress } = performance
+async function runGate(execution: ActionExecution, prepared: PreparedAction, gate: GateCall): Promise<Json> {
+  const { action, attempt, record, onProgress } = execution
   if (action.effect !== 'read')
     throw new InputError(
       `${action.name} cannot be a gate, because a gate runs its action many times and this one has an effect (${action.effect}).`,
@@ -192,7 +194,7 @@ async function runGate(performance: Performance, prepared: PreparedAction, gate:
     const ms = Math.min(limitMs, action.timeoutMs)
     const output = await withinTime(
       { ms, signal: attempt.signal },
-      async (signal) => asJson(await prepared.run(await contextFor(performance, signal))),
+      async (signal) => asJson(await prepared.run(await contextFor(execution, signal))),
       timedOut(action, ms),
     )
     record.saw(output)
@@ -211,8 +213,8 @@ function timedOut({ name, effect }: Action, ms: number): () => Error {
         )
 }
 
-async function contextFor(performance: Performance, signal: AbortSignal): Promise<ActionContext> {
-  const { request, environment, attempt, action, record, onProgress } = performance
+async function contextFor(execution: ActionExecution, signal: AbortSignal): Promise<ActionContext> {
+  const { request, environment, attempt, action, record, onProgress } = execution
   const inventory = await environment.inventory()
   const hostsAt = (name: string, at?: string) =>
     environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
@@ -233,8 +235,8 @@ async function contextFor(performance: Performance, signal: AbortSignal): Promis
         `${action.name} ran on a worker that has died. Check what it did, then retry, or skip the step.`,
       )
     },
-    elsewhere: async (call) => {
-      if (attempt.elsewhere) return attempt.elsewhere(call, signal)
+    callExternalActivity: async (call) => {
+      if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
       throw new InputError('Activities of other workers need Temporal.')
     },
     http: (asked) => environment.http(asked, signal),

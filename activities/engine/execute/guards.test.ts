@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Effect, Json } from '../../../dsl/program/program.ts'
 import type { PreparedAction } from '../action/action.ts'
-import { oneDisruption, refuseOtherCluster } from './guards.ts'
+import { acquireDisruptionLock, refuseOtherCluster } from './guards.ts'
 
 const run = (cluster?: string) => ({
   id: 'r',
@@ -46,16 +46,16 @@ test('only one step at a time disrupts a cluster, and its attempts may overlap',
     inventory: { file, hosts: {}, clusters: {} },
     quorum: 'kept' as const,
   })
-  const first = oneDisruption(at('s1'), 'a')
-  const again = oneDisruption(at('s1'), 'a')
-  const busy = () => oneDisruption(at('s2'), 'a')
+  const first = acquireDisruptionLock(at('s1'), 'a')
+  const again = acquireDisruptionLock(at('s1'), 'a')
+  const busy = () => acquireDisruptionLock(at('s2'), 'a')
   expect(busy).toThrow(expect.objectContaining({ guard: 'busy' }))
-  oneDisruption(at('s2'), 'b')()
-  oneDisruption(at('s2', 'another inventory'), 'a')()
+  acquireDisruptionLock(at('s2'), 'b')()
+  acquireDisruptionLock(at('s2', 'another inventory'), 'a')()
   first()
   expect(busy).toThrow(/a is already being disrupted by step s1 of run r/)
   again()
   const end = busy()
-  oneDisruption({ ...at('s3'), quorum: 'lost' }, 'a')()
+  acquireDisruptionLock({ ...at('s3'), quorum: 'lost' }, 'a')()
   end()
 })

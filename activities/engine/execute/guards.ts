@@ -15,9 +15,9 @@ export const harms = ({ effect }: Pick<Action, 'effect'>): boolean =>
  * a run for a lost quorum it requires that the quorum is still lost. Throws `RefusedError`. Returns the refusals that a
  * person has overridden.
  */
-export async function guarded(
+export async function runGuards(
   action: Pick<Action, 'effect'>,
-  { disrupts, takes }: PreparedAction,
+  { disrupts, copiesData }: PreparedAction,
   context: ActionContext,
   environment: Pick<Environment, 'kinds' | 'system'>,
 ): Promise<readonly Refusal[]> {
@@ -31,7 +31,7 @@ export async function guarded(
       )
     return kind(name).guardQuorumLost(context, name)
   }
-  if (takes) return kind(takes.cluster).guardTaking(context, takes)
+  if (copiesData) return kind(copiesData.cluster).guardDataCopy(context, copiesData)
   return disrupts ? kind(disrupts.cluster).guardDisruption(context, disrupts) : []
 }
 
@@ -61,7 +61,7 @@ const disruptions = new Map<string, { readonly step: string; holders: number }>(
  * member that the other one stops. Attempts at the same step may overlap. Without a quorum, any number is allowed.
  * Returns the function that ends the disruption. Throws `RefusedError`.
  */
-export function oneDisruption(
+export function acquireDisruptionLock(
   context: Pick<ActionContext, 'run' | 'step' | 'inventory' | 'quorum'>,
   cluster: string | undefined,
 ): () => void {

@@ -7,9 +7,9 @@ import type { Environment } from '../action/environment.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
 import { withinTime } from '../../common/within-time.ts'
-import { classified } from './execute.ts'
+import { classifyError } from './execute.ts'
 import { checkableNow, isTouchedBy } from './preflight-order.ts'
-import { readingContext } from './reading-context.ts'
+import { createReadingContext } from './reading-context.ts'
 
 export interface Preflight {
   readonly run: RunIdentity
@@ -83,14 +83,14 @@ async function answerOf(
     return await withinTime(
       { ms: checkMs, signal },
       async (within) =>
-        check(await readingContext(environment, { run, step, quorum, timeoutMs: checkMs }, within)),
+        check(await createReadingContext(environment, { run, step, quorum, timeoutMs: checkMs }, within)),
       () => new ActionError(`the check took more than ${checkMs / 1000} s.`),
     )
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof InputError || error instanceof RefusedError) return no(error.message)
     return unknown(
-      `It is unknown whether this can be done: ${classified({ name, effect: 'read' }, error).message}`,
+      `It is unknown whether this can be done: ${classifyError({ name, effect: 'read' }, error).message}`,
     )
   }
 }

@@ -8,11 +8,11 @@ import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
-import { classified, kinds } from './execute.ts'
-import { guarded, harms } from './guards.ts'
+import { classifyError, kinds } from './execute.ts'
+import { runGuards, harms } from './guards.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
-import { readingContext } from './reading-context.ts'
+import { createReadingContext } from './reading-context.ts'
 
 /**
  * Predicts the changes of an action by running its code without making them. The code reads from the real cluster, and
@@ -31,7 +31,11 @@ export async function previewAction(
   const record = changeRecord()
   try {
     const ended = AbortSignal.any([signal, stop.signal])
-    const context = await readingContext(environment, { ...request, timeoutMs: longestMs, record }, ended)
+    const context = await createReadingContext(
+      environment,
+      { ...request, timeoutMs: longestMs, record },
+      ended,
+    )
     const prepared = action.prepare(request.with)
     const preview = await changesOf({ action, prepared, context, record, environment })
     signal.throwIfAborted()
@@ -46,10 +50,10 @@ export async function previewAction(
 
 /** Predicts the cluster after the action, and while the action has a member out of service. */
 function predicted(
-  { foresees, disrupts }: PreparedAction,
+  { predict, disrupts }: PreparedAction,
   model: ClusterModel,
 ): Pick<Preview, 'model' | 'meanwhile'> {
-  if (foresees !== undefined) return { model: foresees(model) }
+  if (predict !== undefined) return { model: predict(model) }
   return disrupts !== undefined && 'host' in disrupts
     ? { meanwhile: memberStopped(model, disrupts.host) }
     : {}
@@ -116,10 +120,10 @@ async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>
 
 async function verdict({ action, prepared, context, environment }: Previewing): Promise<Preview['guard']> {
   const isGuarded =
-    context.quorum === 'lost' ? harms(action) : (prepared.disrupts ?? prepared.takes) !== undefined
+    context.quorum === 'lost' ? harms(action) : (prepared.disrupts ?? prepared.copiesData) !== undefined
   if (!isGuarded) return undefined
   try {
-    await guarded(action, prepared, context, environment)
+    await runGuards(action, prepared, context, environment)
     return { passes: true }
   } catch (error) {
     return { passes: false, why: stopped(action, error).message }
@@ -176,6 +180,6 @@ const afterFirstMs = 1500
 const longestMs = 15_000
 
 function stopped({ name }: Action, error: unknown): { readonly kind: FailureKind; readonly message: string } {
-  const known = classified({ name, effect: 'read' }, error)
+  const known = classifyError({ name, effect: 'read' }, error)
   return { kind: kinds[known.name], message: known.message }
 }

@@ -20,8 +20,8 @@ export function printed(text: string, lost = 0): Printed {
   return {
     output: {
       ...facts,
-      head: textOf(whole.subarray(0, endBytes)),
-      tail: textOf(whole.subarray(-endBytes)),
+      head: decodePart(whole.subarray(0, endBytes)),
+      tail: decodePart(whole.subarray(-endBytes)),
       blob: sha256,
     },
     blob: whole,
@@ -35,4 +35,4 @@ export function digested(text: string, lost = 0): Printed {
 }
 
 /** Decodes a part of a text without the incomplete characters at its ends. */
-const textOf = (bytes: Buffer): string => bytes.toString().replace(/^\uFFFD+|\uFFFD+$/g, '')
+const decodePart = (bytes: Buffer): string => bytes.toString().replace(/^\uFFFD+|\uFFFD+$/g, '')

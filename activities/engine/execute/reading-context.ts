@@ -2,7 +2,15 @@ import { setMaxListeners } from 'node:events'
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { ActionContext } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
-import { type ChangeRecord, changeRecord, previewElsewhere, previewFiles, previewHost, previewHttp, previewProgram } from '../action/preview-context.ts'
+import {
+  type ChangeRecord,
+  changeRecord,
+  previewElsewhere,
+  previewFiles,
+  previewHost,
+  previewHttp,
+  previewProgram,
+} from '../action/preview-context.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { runProgram } from '../../common/run-program.ts'
@@ -21,7 +29,7 @@ export interface Reading {
  * Returns a context in which an action can only read. A change is noted and ends the action. Only the programs that it
  * reads with may be brought to the work directory of a host.
  */
-export async function readingContext(
+export async function createReadingContext(
   environment: Environment,
   { run, step = '', quorum = 'kept', timeoutMs = 15_000, record = changeRecord() }: Reading,
   signal: AbortSignal,
@@ -40,7 +48,7 @@ export async function readingContext(
     signal,
     progress: () => undefined,
     program: (program) => (program.reads ? runProgram(program, signal) : previewProgram(program, record)),
-    elsewhere: async (call) => previewElsewhere(call, record),
+    callExternalActivity: async (call) => previewElsewhere(call, record),
     http: (asked) => (asked.reads ? environment.http(asked, signal) : previewHttp(asked, record)),
     files: previewFiles(record),
     host: (name, at) =>

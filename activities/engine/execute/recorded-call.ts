@@ -6,10 +6,10 @@ import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { whyOf } from '../action/record-error.ts'
-import { type Recorded, recorder } from './recorder.ts'
-import type { Entry, Recorder } from '../action/record.ts'
+import { type Recorded, createRecorder } from './recorder.ts'
+import type { RecordEntry, Recorder } from '../action/record.ts'
 
-export interface Ended {
+export interface ActionEnd {
   readonly name: 'action.done' | 'action.found'
   readonly output: Json
 }
@@ -30,7 +30,7 @@ export interface RecordedCall {
   /** Notes a change that has no event. Throws if the attempt must stop. */
   touch(): void
   /** Records the output. Throws if the record cannot be written. */
-  ended(end: Ended): Promise<void>
+  ended(end: ActionEnd): Promise<void>
   /** Returns the failure of an attempt that had to stop, even if the action's own code ignored the error. */
   stopped(): ActionError | UnknownOutcomeError | undefined
   /** Records a failure. Returns the error, and adds a sentence to its message if the record cannot be written. */
@@ -45,7 +45,7 @@ interface Call extends Recorded {
 
 export function recordedCall(call: Call): RecordedCall {
   const { action, request } = call
-  const record = recorder(call)
+  const record = createRecorder(call)
   const entry = record.entries()
   const startMs = performance.now()
   const begun = entry('action.begun', beginning(call))
@@ -59,7 +59,7 @@ export function recordedCall(call: Call): RecordedCall {
     ...(writableAt !== undefined && { writableAt }),
   })
   /** Records the end. For a read, records the beginning too. */
-  const finish = (end: Entry): Promise<unknown> => {
+  const finish = (end: RecordEntry): Promise<unknown> => {
     finished = true
     return record.last(written ? [end] : [begun, end])
   }
@@ -133,7 +133,7 @@ function stoppedFailure(
 
 function unrecordedEnd(
   { name, effect }: Pick<Action, 'name' | 'effect'>,
-  end: Ended['name'],
+  end: ActionEnd['name'],
   why: string,
 ): ActionError | UnknownOutcomeError {
   const unrecorded = `but this could not be recorded: ${why}`

@@ -163,7 +163,10 @@ describe('the record contains', () => {
     const [{ data } = fail()] = record.named('command.done')
     const { head, tail, bytes, sha256, blob } = data.stdout
     expect([head.startsWith('1\n2\n'), tail.endsWith('4999\n5000\n'), head.length, tail.length]).toEqual([
-      ...[true, true, 2048, 2048],
+      true,
+      true,
+      2048,
+      2048,
     ])
     expect(blob).toBe(sha256)
     expect(Buffer.from(record.blobs.get(sha256) ?? []).length).toBe(bytes)

@@ -3,7 +3,7 @@ import type { NewEvent } from '../../../audit/record/event.ts'
 import type { ActionRequest } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
-import type { Entry, Recorder } from '../action/record.ts'
+import type { RecordEntry, Recorder } from '../action/record.ts'
 import { RecordError } from '../action/record-error.ts'
 import { turns } from '../../common/turns.ts'
 
@@ -15,11 +15,11 @@ export interface Recorded {
   readonly attempt: { readonly id: string; readonly number: number; readonly signal: AbortSignal }
 }
 
-export function recorder({ action, request, environment, attempt }: Recorded): Recorder {
+export function createRecorder({ action, request, environment, attempt }: Recorded): Recorder {
   const { record, recordWaitMs = defaultWaitMs } = environment
   const { run, step, summary } = request
   const stop = new AbortController()
-  const pending: Entry[] = []
+  const pending: RecordEntry[] = []
   let count = 0
   // In a repeated attempt, the worker that died may have made changes.
   let touched = attempt.number > 1 && action.effect !== 'read'
@@ -27,7 +27,7 @@ export function recorder({ action, request, environment, attempt }: Recorded): R
   let timer: NodeJS.Timeout | undefined
   const inTurn = turns()
 
-  const write = async (more: readonly Entry[]): Promise<void> => {
+  const write = async (more: readonly RecordEntry[]): Promise<void> => {
     clearTimeout(timer)
     timer = undefined
     const entries = [...pending, ...more]
@@ -36,7 +36,7 @@ export function recorder({ action, request, environment, attempt }: Recorded): R
     await record.append(entries.map(({ event }) => event))
     pending.length = 0
   }
-  const writeWithRetries = async (more: readonly Entry[]): Promise<void> => {
+  const writeWithRetries = async (more: readonly RecordEntry[]): Promise<void> => {
     const endMs = performance.now() + (attempt.signal.aborted ? 0 : recordWaitMs)
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       try {

@@ -32,7 +32,7 @@ export function encryptedTo(recipients: readonly string[]): Transform {
  * Decrypts with the identities in a file of `age-keygen`, which has one `AGE-SECRET-KEY-1…` a line. The identities never
  * leave the worker. Throws `RefusedError` if the file has no identity.
  */
-export async function decryptedWith(identityFile: string): Promise<Transform> {
+export async function decryptWith(identityFile: string): Promise<Transform> {
   const text = await readText(identityFile).catch((error: NodeJS.ErrnoException) => {
     throw new RefusedError(
       `The age identity ${identityFile} cannot be read: ${error.code ?? error.message}.`,

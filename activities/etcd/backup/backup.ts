@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { encryptedTo } from './age.ts'
-import type { Manifest } from './manifest.ts'
+import type { BackupManifest } from './manifest.ts'
 import { loginReadable } from './etcdctl-access.ts'
 import { backupSource, backupStore, canTakeOn, recipientsValid, sourceHosts } from './preconditions.ts'
 import { sendFile } from './send-file.ts'
@@ -71,7 +71,7 @@ export const backup = defineAction({
   complete: (given) => ({ differing: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
-  takes: ({ cluster }) => ({ cluster, by: 'backup' }),
+  copiesData: ({ cluster }) => ({ cluster, by: 'backup' }),
   run: async (asked, context) => {
     const { cluster: name, avoid } = asked
     const cluster = clusterNamed(context.inventory, name)
@@ -105,7 +105,7 @@ export const backup = defineAction({
     const path = `${place.directory}/${file}`
     const stored = staying ? taken : await storeAway(context, member.host, taken, { ...place, path }, encrypt)
     const sequence = 1 + Math.max(0, ...backups.map(({ manifest }) => manifest.sequence))
-    const manifest: Manifest = {
+    const manifest: BackupManifest = {
       quorate: 'backup/1',
       cluster: name,
       clusterId: seen.clusterId,
@@ -227,7 +227,7 @@ function manifestFacts(taken: TakenSnapshot) {
 }
 
 function placed(
-  manifest: Manifest,
+  manifest: BackupManifest,
   { host, path }: { readonly host: string; readonly path: string },
   manifestPath: string,
 ) {

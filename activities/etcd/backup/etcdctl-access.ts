@@ -1,6 +1,6 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { readSettings } from '../config/settings-on-host.ts'
-import { passwordOf } from '../client/token.ts'
+import { readPassword } from '../client/token.ts'
 import type { Precondition } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
@@ -11,7 +11,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 export interface EtcdctlAccess {
   /** The flags that name certificate and key. */
   readonly flags: readonly string[]
-  /** The result of `loginOf`. */
+  /** The result of `readLogin`. */
   readonly login: string
 }
 
@@ -20,18 +20,18 @@ export interface EtcdctlAccess {
  * no key of its own on a host. The certificate is valid for clients: etcd's HTTP gateway needs that too. Throws
  * `ActionError` if the configuration does not name certificate and key.
  */
-export async function etcdctlAccess(
+export async function prepareEtcdctl(
   host: RemoteHost,
   cluster: Cluster,
   layout: EtcdLayout,
 ): Promise<EtcdctlAccess> {
   const flags = layout.scheme === 'https' ? await certificateFlags(host, layout) : []
-  return { login: await loginOf(cluster), flags }
+  return { login: await readLogin(cluster), flags }
 }
 
 /** Returns `USER:PASSWORD`, which etcdctl gets by stdin and never as an argument; "" without access control. */
-export async function loginOf({ name, auth }: Cluster): Promise<string> {
-  return auth ? `${auth.user}:${await passwordOf(name, auth)}` : ''
+export async function readLogin({ name, auth }: Cluster): Promise<string> {
+  return auth ? `${auth.user}:${await readPassword(name, auth)}` : ''
 }
 
 export const loginReadable: Precondition<{ readonly cluster: string }> = {
@@ -39,7 +39,7 @@ export const loginReadable: Precondition<{ readonly cluster: string }> = {
   requires: 'The password that the inventory names can be read.',
   inputs: ['cluster'],
   check: async ({ cluster }, { inventory }) => {
-    const read = await attempt(() => loginOf(clusterNamed(inventory, cluster)))
+    const read = await attempt(() => readLogin(clusterNamed(inventory, cluster)))
     return 'why' in read ? no(read.why) : yes
   },
 }

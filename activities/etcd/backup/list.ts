@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { backupViews, backupView } from './view.ts'
+import { describeBackups, backupView } from './view.ts'
 
 export const backupList = defineAction({
   name: 'backup.list',
@@ -21,5 +21,5 @@ export const backupList = defineAction({
   example: { cluster: 'demo', verify: 1 },
   timeoutMs: 30 * 60_000,
   run: async ({ cluster, verify }, context) =>
-    backupViews(context, clusterNamed(context.inventory, cluster), verify),
+    describeBackups(context, clusterNamed(context.inventory, cluster), verify),
 })

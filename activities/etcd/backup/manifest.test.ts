@@ -1,30 +1,26 @@
 import { expect, test } from '@jest/globals'
 import { whatGoes } from './prune.ts'
-import { type Manifest, newestFirst } from './manifest.ts'
+import { type BackupManifest, newestFirst } from './manifest.ts'
 import type { Backup } from './store.ts'
 
-const backup = (file: string, over: Partial<Manifest> = {}): Backup => ({
+const backup = (file: string, over: Partial<BackupManifest> = {}): Backup => ({
   host: 'h',
   path: `/b/${file}`,
   present: true,
   manifest: {
-    ...{
-      quorate: 'backup/1',
-      cluster: 'demo',
-      clusterId: 'c1',
-      member: 'm',
-      memberId: 'a',
-      version: '3.6.16',
-    },
-    ...{
-      storageVersion: '3.6.0',
-      revision: 1,
-      keys: 1,
-      hash: '',
-      kvHash: '',
-      compactRevision: 0,
-      sizeBytes: 1,
-    },
+    quorate: 'backup/1',
+    cluster: 'demo',
+    clusterId: 'c1',
+    member: 'm',
+    memberId: 'a',
+    version: '3.6.16',
+    storageVersion: '3.6.0',
+    revision: 1,
+    keys: 1,
+    hash: '',
+    kvHash: '',
+    compactRevision: 0,
+    sizeBytes: 1,
     sha256: file,
     takenAt: '2026-01-01T00:00:00.000Z',
     run: 'r',

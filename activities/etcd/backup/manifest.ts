@@ -38,13 +38,13 @@ export const manifest = z.object({
   recipients: z.array(z.string()),
 })
 
-export type Manifest = z.output<typeof manifest>
+export type BackupManifest = z.output<typeof manifest>
 
 /**
  * Sorts backups, newest first. Within one cluster ID, the higher revision is newer. Between cluster IDs, the one with the
  * latest backup is newer: a restored cluster has a new ID, and its revisions may be lower.
  */
-export function newestFirst<Kept extends { readonly manifest: Manifest }>(
+export function newestFirst<Kept extends { readonly manifest: BackupManifest }>(
   backups: readonly Kept[],
 ): readonly Kept[] {
   const latest = new Map<string, number>()

@@ -6,7 +6,7 @@ import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import type { MemberStatus } from '../client/answers.ts'
+import type { EndpointStatus } from '../client/answers.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { encryptedTo } from './age.ts'
@@ -81,17 +81,17 @@ export const backupStore: Precondition<Omit<Backing, 'avoid'>> = {
   },
 }
 
-const statusOn = (context: ActionContext, cluster: string, host: string): Promise<MemberStatus> =>
+const statusOn = (context: ActionContext, cluster: string, host: string): Promise<EndpointStatus> =>
   context.cluster(cluster).endpoint(host).status({ signal: context.signal })
 
 /**
  * Returns the room for the copy that a defragmentation writes. It has only what is in use, in pages that are 90 % full, and
  * grows by 16 MiB. Source: etcd 3.4 to 3.7, `defragdb` in backend.go; bbolt, `DefaultAllocSize`.
  */
-export const defragmentationBytes = (status: MemberStatus): number =>
+export const defragmentationBytes = (status: EndpointStatus): number =>
   Math.min(status.dbSizeBytes, Math.ceil(status.dbInUseBytes * 1.2) + 16 * 2 ** 20)
 
-const defragmentationNeed = ({ dataDir }: EtcdLayout, status: MemberStatus): Need => ({
+const defragmentationNeed = ({ dataDir }: EtcdLayout, status: EndpointStatus): Need => ({
   directory: dataDir,
   bytes: defragmentationBytes(status),
   what: 'the defragmentation afterwards',

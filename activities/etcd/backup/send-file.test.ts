@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from '../../host/ssh/hosts.ts'
-import { decryptedWith, encryptedTo } from './age.ts'
+import { decryptWith, encryptedTo } from './age.ts'
 import { sendFile, type Sending } from './send-file.ts'
 
 jest.setTimeout(30_000)
@@ -53,9 +53,9 @@ test('an encrypted file can be decrypted with the identity', async () => {
   const through = encryptedTo([await identityToRecipient(identity)])
   const sent = await send('secret', { sha256: sha256(bytes), through })
   expect(sent.sha256).not.toBe(sha256(bytes))
-  const back = await send('back', { through: await decryptedWith(join(root, 'identity')) }, 'to/secret')
+  const back = await send('back', { through: await decryptWith(join(root, 'identity')) }, 'to/secret')
   expect(back.sha256).toBe(sha256(bytes))
-  const wrong = send('never', { through: await decryptedWith(join(root, 'stranger')) }, 'to/secret')
+  const wrong = send('never', { through: await decryptWith(join(root, 'stranger')) }, 'to/secret')
   await expect(wrong).rejects.toThrow(/cannot be decrypted with .*stranger/)
   expect(arrived()).toEqual(['back', 'plain', 'secret'])
 })
@@ -75,7 +75,7 @@ test.each<[string, Partial<Sending>, RegExp]>([
 
 test('an incomplete encrypted file is refused', async () => {
   writeFileSync(join(root, 'cut'), readFileSync(join(root, 'to', 'secret')).subarray(0, 1_000_000))
-  const through = await decryptedWith(join(root, 'identity'))
+  const through = await decryptWith(join(root, 'identity'))
   await expect(send('never', { through }, 'cut')).rejects.toThrow(/cannot be decrypted/)
   expect(arrived()).not.toContain('never')
 })
@@ -88,7 +88,7 @@ test('a missing source is reported', async () => {
 
 test('invalid recipients and identities are reported', async () => {
   expect(() => encryptedTo(['age1nonsense'])).toThrow(/"age1nonsense" is not an age recipient/)
-  await expect(decryptedWith(join(root, 'nowhere'))).rejects.toThrow(/nowhere cannot be read: ENOENT/)
+  await expect(decryptWith(join(root, 'nowhere'))).rejects.toThrow(/nowhere cannot be read: ENOENT/)
   writeFileSync(join(root, 'empty'), '# nothing\n')
-  await expect(decryptedWith(join(root, 'empty'))).rejects.toThrow(/has no age identity/)
+  await expect(decryptWith(join(root, 'empty'))).rejects.toThrow(/has no age identity/)
 })

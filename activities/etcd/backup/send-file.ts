@@ -28,7 +28,7 @@ export interface Sending {
 }
 
 /** The file that was written. */
-export interface Sent {
+export interface SentFile {
   readonly sizeBytes: number
   readonly sha256: string
   /** SHA-256 of the source file. */
@@ -40,7 +40,7 @@ export interface Sent {
  * written under a temporary name with mode 0600, and renamed once both digests match. The call can be repeated after
  * any interruption. Throws `ActionError` if a digest does not match.
  */
-export async function sendFile(sending: Sending): Promise<Sent> {
+export async function sendFile(sending: Sending): Promise<SentFile> {
   const { to } = sending
   const part = `${to.path}.part-${randomBytes(6).toString('hex')}`
   await prepareTarget(to)
@@ -56,7 +56,7 @@ export async function sendFile(sending: Sending): Promise<Sent> {
 }
 
 /** Writes the file under the name `part`. Keeps the worker's own errors, because the receiver only sees the stream end. */
-async function sendInto(part: string, sending: Sending): Promise<Sent> {
+async function sendInto(part: string, sending: Sending): Promise<SentFile> {
   const { from, to, through = (read) => read, signal, onProgress } = sending
   const [read, arrived] = [tally(onProgress), tally()]
   const broken: Error[] = []

@@ -8,7 +8,7 @@ import { SshHost } from '../../host/ssh/hosts.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
-import { etcdctlAccess } from './etcdctl-access.ts'
+import { prepareEtcdctl } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
 import { freeFunction, plainName } from '../../host/files/shell-functions.ts'
@@ -32,7 +32,7 @@ export interface TakenSnapshot extends SnapshotFacts {
   readonly compactRevision: number
 }
 
-export interface Taking {
+export interface SnapshotRequest {
   readonly cluster: Cluster
   /** Host of the member. */
   readonly host: string
@@ -49,11 +49,11 @@ export interface Taking {
  * Takes a snapshot of a member into a directory of its own host, as a remote job. The file is written under a temporary
  * name, verified, and renamed to `PREFIX-rREVISION-TAG.db`. A retry finds the file of the first try.
  */
-export async function takeSnapshot(context: ActionContext, taking: Taking): Promise<TakenSnapshot> {
+export async function takeSnapshot(context: ActionContext, taking: SnapshotRequest): Promise<TakenSnapshot> {
   const { cluster, directory, prefix, tag, dbSizeBytes } = taking
   const host = context.host(taking.host)
   const layout = layoutOn(cluster, taking.host)
-  const access = await attempt(() => etcdctlAccess(host, cluster, layout))
+  const access = await attempt(() => prepareEtcdctl(host, cluster, layout))
   const { flags, login } = 'value' in access ? access.value : { flags: [], login: '' }
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
@@ -93,7 +93,7 @@ const turnedAway = /auth: |etcdserver: (user name (is empty|not found)|permissio
 /** Writes a member's snapshot to a file on its host, with the worker's own access. `script` verifies the file. */
 async function sendSnapshot(
   context: ActionContext,
-  { cluster, host: name }: Taking,
+  { cluster, host: name }: SnapshotRequest,
   file: string,
 ): Promise<void> {
   const { signal } = context

@@ -5,7 +5,7 @@ import { hostsOf } from '../client/pool.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { manifest, type Manifest, newestFirst } from './manifest.ts'
+import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 
 /** A directory that may hold backups of a cluster. */
@@ -18,7 +18,7 @@ export interface BackupPlace {
 export interface Backup {
   readonly host: string
   readonly path: string
-  readonly manifest: Manifest
+  readonly manifest: BackupManifest
   /** True if a file of the right size is beside the manifest. */
   readonly present: boolean
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import type { Manifest } from './manifest.ts'
+import type { BackupManifest } from './manifest.ts'
 import { type Backup, backupPlaces, findBackups, whyNotSound } from './store.ts'
 
 const text = z.string()
@@ -36,7 +36,7 @@ export type BackupView = z.output<typeof backupView>
  * Lists the backups of a cluster, newest first. Reads the newest ones in full until `verify` of them are sound. With
  * `clusterId`, only backups of that cluster ID are read and can be the `newest`.
  */
-export async function backupViews(
+export async function describeBackups(
   context: ActionContext,
   cluster: Cluster,
   verify: number,
@@ -70,7 +70,7 @@ export function viewOf(
 }
 
 /** Returns the fields of a manifest that every action about a backup reports. */
-export function reportedFacts(manifest: Manifest) {
+export function reportedFacts(manifest: BackupManifest) {
   const { member: from, clusterId, revision, keys, hash, kvHash, sizeBytes, sha256, takenAt } = manifest
   const encrypted = manifest.recipients.length > 0
   return { from, clusterId, revision, keys, hash, kvHash, sizeBytes, sha256, takenAt, encrypted }

@@ -1,13 +1,13 @@
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import type { Manifest } from './manifest.ts'
+import type { BackupManifest } from './manifest.ts'
 import type { BackupPlace } from './store.ts'
 
 /** Writes the manifest beside a backup file and returns its path. Without a manifest, the file does not count as a backup. */
 export async function writeManifest(
   context: ActionContext,
   { host, directory }: BackupPlace,
-  manifest: Manifest,
+  manifest: BackupManifest,
 ): Promise<string> {
   const path = `${directory}/${manifest.file}.json`
   const stdin = `${JSON.stringify(manifest, undefined, 2)}\n`

@@ -23,7 +23,7 @@ export async function hasBegun(context: ActionContext, cluster: string, name: st
 }
 
 /** Returns the hosts on which this run has begun to start etcd. */
-export async function begunHosts(cluster: Cluster, context: ActionContext): Promise<readonly string[]> {
+export async function findBegunHosts(cluster: Cluster, context: ActionContext): Promise<readonly string[]> {
   const begun = await onEveryHost(cluster, async (host) =>
     (await hasBegun(context, cluster.name, host)) ? [host] : [],
   )

@@ -4,20 +4,20 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import { ActionError, attempt, InputError, isHostFailure, RefusedError } from '../../common/failure.ts'
-import { clockOffset, hostFacts } from '../host/facts.ts'
-import { portsSeenFrom } from '../../host/inspect/ports.ts'
+import { measureClockOffset, readHostFacts } from '../host/facts.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { servingEndpoint } from '../client/membership.ts'
-import { serviceState } from '../managers/manager.ts'
+import { findServingEndpoint } from '../client/membership.ts'
+import { readServiceState } from '../managers/manager.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { mountsOn, pathSeen } from '../config/mounts.ts'
+import { readMounts, pathSeen } from '../config/mounts.ts'
 import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.ts'
-import { localPki, pkiOnHost, pkiOnWorker } from './pki.ts'
-import { type Discovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
-import { unreached } from './reach.ts'
+import { localPki, readPkiOnHost, readPkiOnWorker } from './pki.ts'
+import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
+import { findUnreachedPeers } from './reach.ts'
 import { statusOn } from './status-on.ts'
 
 const memberPlan = z.strictObject({
@@ -53,7 +53,7 @@ const input = z.strictObject({
     ),
   settings: z.array(z.string()).default([]).describe('More settings, each as flag=value'),
 })
-type Asked = z.output<typeof input>
+type Input = z.output<typeof input>
 
 export const bootstrapCheck = defineAction({
   name: 'etcd.bootstrap.check',
@@ -111,11 +111,11 @@ export const bootstrapCheck = defineAction({
     const canListen =
       problems.length === 0 &&
       hosts.every(({ seen, member }) => member === undefined || seen?.facts.etcd !== undefined)
-    const all = [...problems, ...(canListen ? await unreached(cluster, context) : [])]
+    const all = [...problems, ...(canListen ? await findUnreachedPeers(cluster, context) : [])]
     const members = await Promise.all(
       Object.entries(cluster.members).map(async ([member, host]) => {
         const answers = hosts.some((each) => each.host === host && each.seen !== undefined)
-        const mounts = answers ? await mountsOn(context.host(host), layoutOn(cluster, host)) : undefined
+        const mounts = answers ? await readMounts(context.host(host), layoutOn(cluster, host)) : undefined
         const own = { ...plan, pki: pathSeen(mounts, asked.pki) }
         return { member, host, first: firstSettings(own, host), later: laterSettings(own, host) }
       }),
@@ -134,7 +134,7 @@ export const bootstrapCheck = defineAction({
   },
 })
 
-function discoveryOf(asked: Asked, token: string, { inventory }: ActionContext): Discovery {
+function discoveryOf(asked: Input, token: string, { inventory }: ActionContext): PeerDiscovery {
   switch (asked.discovery) {
     case 'static':
       return { kind: 'static' }
@@ -151,12 +151,15 @@ function discoveryOf(asked: Asked, token: string, { inventory }: ActionContext):
 }
 
 /** Checks that the discovery service answers, because the new members ask it when they start. */
-async function registryProblems(discovery: Discovery, context: ActionContext): Promise<readonly string[]> {
+async function registryProblems(
+  discovery: PeerDiscovery,
+  context: ActionContext,
+): Promise<readonly string[]> {
   if (discovery.kind !== 'service') return []
   const { name, members } = discovery.registry
   const { signal } = context
   const answer = await attempt(() =>
-    servingEndpoint(context.cluster(name), Object.values(members), { signal }),
+    findServingEndpoint(context.cluster(name), Object.values(members), { signal }),
   )
   return 'why' in answer ? [`The registry ${name} does not answer: ${answer.why}`] : []
 }
@@ -169,7 +172,7 @@ async function hasVersion({ binaries }: Cluster, version: string): Promise<boole
 
 interface Looking {
   readonly cluster: Cluster
-  readonly asked: Asked
+  readonly asked: Input
   readonly context: ActionContext
   readonly host: string
 }
@@ -196,21 +199,21 @@ async function seenOn(
   const { address, clientPort, peerPort, scheme, versionsDir } = layout
   const versioned = { ...layout, binDir: `${versionsDir ?? layout.binDir}/${asked.version}` }
   const [facts, staged, dirs, service, ports, clock, answers, pki] = await Promise.all([
-    hostFacts(host, layout),
-    asked.version === '' || versionsDir === undefined ? undefined : hostFacts(host, versioned),
-    dataDirectories(host, layout),
+    readHostFacts(host, layout),
+    asked.version === '' || versionsDir === undefined ? undefined : readHostFacts(host, versioned),
+    readDataDirectories(host, layout),
     serviceSeen(host, layout),
-    portsSeenFrom(
+    probePorts(
       host,
       [clientPort, peerPort].map((port) => ({ address, port })),
     ),
-    clockOffset(host),
+    measureClockOffset(host),
     statusOn(cluster, name, context),
     scheme === 'http' || !isMember
       ? undefined
       : asked.pkiFrom === ''
-        ? pkiOnHost(host, asked.pki)
-        : pkiOnWorker(context.inventory, asked.pkiFrom, name),
+        ? readPkiOnHost(host, asked.pki)
+        : readPkiOnWorker(context.inventory, asked.pkiFrom, name),
   ])
   return {
     facts,
@@ -228,7 +231,7 @@ async function serviceSeen(host: RemoteHost, layout: EtcdLayout): Promise<Seen['
   const { service } = layout
   if (service.manager === 'systemd' && !(await hasUnit(host, service.unit))) return 'absent'
   try {
-    return (await serviceState(host, layout)) === 'stopped' ? 'stopped' : 'running'
+    return (await readServiceState(host, layout)) === 'stopped' ? 'stopped' : 'running'
   } catch (error) {
     if (!(error instanceof ActionError || error instanceof RefusedError)) throw error
     return { unknown: error.message }

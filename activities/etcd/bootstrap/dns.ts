@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { addressesSeenFrom } from '../../host/inspect/resolve.ts'
+import { resolveOnHost } from '../../host/inspect/resolve.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -64,7 +64,7 @@ async function addressesOf(host: RemoteHost, targets: readonly string[]) {
   const found = await Promise.all(
     targets.map(async (target) => {
       try {
-        return [target, await addressesSeenFrom(host, [target])] as const
+        return [target, await resolveOnHost(host, [target])] as const
       } catch (error) {
         if (error instanceof ActionError) return undefined
         throw error

@@ -2,28 +2,24 @@ import { expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import { type BareHost, judgeNewCluster, type NewCluster, type Seen } from './judge-new-cluster.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { isUnused, type StartFacts } from './preconditions.ts'
+import { isUnused, type BootstrapFacts } from './preconditions.ts'
 
 const layout: EtcdLayout = {
-  ...{
-    scheme: 'http',
-    address: '10.0.0.1',
-    clientPort: 2379,
-    peerPort: 2380,
-    dataDir: '/data',
-    binDir: '/bin',
-  },
+  scheme: 'http',
+  address: '10.0.0.1',
+  clientPort: 2379,
+  peerPort: 2380,
+  dataDir: '/data',
+  binDir: '/bin',
   service: { manager: 'systemd', unit: 'etcd.service' },
   config: { format: 'environment', path: '/e' },
 }
 const cluster: Cluster = {
-  ...{
-    name: 'demo',
-    members: { m1: 'h1', m2: 'h2', m3: 'h3' },
-    spares: ['h4'],
-    etcd: {},
-    after: noAfterSteps,
-  },
+  name: 'demo',
+  members: { m1: 'h1', m2: 'h2', m3: 'h3' },
+  spares: ['h4'],
+  etcd: {},
+  after: noAfterSteps,
 }
 
 const bare = (over: Partial<Seen> = {}): Seen => ({
@@ -174,7 +170,7 @@ test('a version that is staged or can be uploaded is no problem', () => {
   expect(judged([host('h1', {}, at)], { version: '3.6.1', uploadable: true })).toEqual([])
 })
 
-test.each<[string, Partial<StartFacts>, Answer['is']]>([
+test.each<[string, Partial<BootstrapFacts>, Answer['is']]>([
   ['nothing is there', {}, 'yes'],
   ['this run began there', { begun: true, hasData: yes, answersAs: 'aa' }, 'yes'],
   ['there is data', { hasData: yes }, 'no'],

@@ -12,7 +12,7 @@ export interface PkiSeen {
 }
 
 /** Reads the certificates in a directory of a host. */
-export async function pkiOnHost(host: RemoteHost, directory: string): Promise<PkiSeen> {
+export async function readPkiOnHost(host: RemoteHost, directory: string): Promise<PkiSeen> {
   const { stdout } = await host.exec({
     reads: true,
     argv: ['sh', '-c', lookScript, 'sh', directory, ...pkiFiles],
@@ -41,7 +41,11 @@ export function localPki({ file }: Inventory, directory: string, host: string) {
 }
 
 /** Reads the certificates for a host in a directory of the worker's machine. */
-export async function pkiOnWorker(inventory: Inventory, directory: string, host: string): Promise<PkiSeen> {
+export async function readPkiOnWorker(
+  inventory: Inventory,
+  directory: string,
+  host: string,
+): Promise<PkiSeen> {
   const { of, shared } = localPki(inventory, directory, host)
   const read = async (name: PkiFile) => {
     const text = await readFile(of(name), 'utf8').catch(() => undefined)

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { type Discovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
+import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
 
 const layout = (address: string, scheme: EtcdLayout['scheme']): EtcdLayout => ({
   scheme,
@@ -21,7 +21,7 @@ const clusterOf = (name: string, scheme: EtcdLayout['scheme']): Cluster => ({
   etcd: { h1: layout('10.0.0.1', scheme), h2: layout('10.0.0.2', scheme), h3: layout('10.0.0.3', scheme) },
 })
 
-const planned = (discovery: Discovery, scheme: EtcdLayout['scheme'] = 'http') => {
+const planned = (discovery: PeerDiscovery, scheme: EtcdLayout['scheme'] = 'http') => {
   const plan = {
     cluster: clusterOf('demo', scheme),
     discovery,
@@ -49,16 +49,14 @@ test('with TLS, clients and peers need certificates at every start', () => {
   expect(first).toMatchObject({
     'client-cert-auth': 'true',
     'peer-client-cert-auth': 'true',
-    ...{
-      'cert-file': '/pki/server.crt',
-      'peer-cert-file': '/pki/peer.crt',
-      'trusted-ca-file': '/pki/ca.crt',
-    },
+    'cert-file': '/pki/server.crt',
+    'peer-cert-file': '/pki/peer.crt',
+    'trusted-ca-file': '/pki/ca.crt',
   })
   expect(later).toEqual(first)
 })
 
-test.each<[string, Discovery, Record<string, string>]>([
+test.each<[string, PeerDiscovery, Record<string, string>]>([
   [
     'DNS',
     { kind: 'dns', domain: 'example.com', name: '' },

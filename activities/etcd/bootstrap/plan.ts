@@ -3,16 +3,16 @@ import { layoutOn } from '../client/look-up.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 
 /** The way in which the members of a new cluster find each other. */
-export type Discovery =
+export type PeerDiscovery =
   | { readonly kind: 'static' }
   /** SRV records of a domain. `name` is their suffix (`--discovery-srv-name`), or "". */
   | { readonly kind: 'dns'; readonly domain: string; readonly name: string }
   /** Another etcd as discovery service. The token is only used once. */
   | { readonly kind: 'service'; readonly registry: Cluster; readonly token: string }
 
-export interface Plan {
+export interface BootstrapPlan {
   readonly cluster: Cluster
-  readonly discovery: Discovery
+  readonly discovery: PeerDiscovery
   /** Directory with the certificates, as etcd sees it. Ignored without TLS. */
   readonly pki: string
   /** More settings by flag. */
@@ -31,13 +31,13 @@ export function initialClusterOf(cluster: Cluster): string {
  * Returns the settings for a member's first start, without its name, its URLs and the token; "" removes a setting. Pure.
  * Source: etcd's configuration flags and its clustering guide. The discovery service has the flags of etcd 3.6 and later.
  */
-export function firstSettings({ discovery, pki, more, cluster }: Plan, host: string) {
+export function firstSettings({ discovery, pki, more, cluster }: BootstrapPlan, host: string) {
   const { scheme } = layoutOn(cluster, host)
   return { ...tlsSettings(scheme, pki), ...discoverySettings(discovery, pki), ...more }
 }
 
 /** Returns the settings for all later starts. They remove the discovery, which a member with data does not need. Pure. */
-export function laterSettings(plan: Plan, host: string): Readonly<Record<string, string>> {
+export function laterSettings(plan: BootstrapPlan, host: string): Readonly<Record<string, string>> {
   const first = Object.keys(firstSettings(plan, host)).filter((flag) => flag.startsWith('discovery'))
   const { scheme } = layoutOn(plan.cluster, host)
   return {
@@ -66,7 +66,7 @@ export function tlsSettings(scheme: EtcdLayout['scheme'], pki: string): Readonly
   }
 }
 
-function discoverySettings(discovery: Discovery, pki: string): Readonly<Record<string, string>> {
+function discoverySettings(discovery: PeerDiscovery, pki: string): Readonly<Record<string, string>> {
   switch (discovery.kind) {
     case 'static':
       return {}
@@ -82,7 +82,7 @@ function discoverySettings(discovery: Discovery, pki: string): Readonly<Record<s
 }
 
 function registrySettings(
-  { registry, token }: Extract<Discovery, { kind: 'service' }>,
+  { registry, token }: Extract<PeerDiscovery, { kind: 'service' }>,
   pki: string,
 ): Readonly<Record<string, string>> {
   const layouts = Object.values(registry.members).map((host) => layoutOn(registry, host))

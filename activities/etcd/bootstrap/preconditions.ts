@@ -7,9 +7,9 @@ import { layoutOn } from '../client/look-up.ts'
 import { onEveryHost, waitForAll } from '../../common/on-every-host.ts'
 import { EtcdError } from '../client/errors.ts'
 import { serviceManagerRight } from '../service/preconditions.ts'
-import { dataDirectories, hasData } from '../host/data-directories.ts'
+import { readDataDirectories, hasData } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
-import { begunHosts, hasBegun } from './begun.ts'
+import { findBegunHosts, hasBegun } from './begun.ts'
 import { statusOn } from './status-on.ts'
 
 type Input = { readonly cluster: string }
@@ -61,7 +61,7 @@ export const noClusterYet: Precondition<Input> = {
   },
 }
 
-export interface StartFacts {
+export interface BootstrapFacts {
   readonly host: string
   readonly hasData: Answer
   /** True if this run has begun to start etcd there. */
@@ -71,7 +71,7 @@ export interface StartFacts {
 }
 
 /** Tells whether a host allows the start of a new cluster. Pure. */
-export function isUnused({ host, hasData: data, begun, answersAs }: StartFacts): Answer {
+export function isUnused({ host, hasData: data, begun, answersAs }: BootstrapFacts): Answer {
   if (data.is === 'unknown')
     return unknown(
       `It is unknown whether ${host} has data (${data.why}). Bring it back, or take it out of the inventory.`,
@@ -81,11 +81,11 @@ export function isUnused({ host, hasData: data, begun, answersAs }: StartFacts):
   return data.is === 'yes' ? no(`${host} has data. Set it aside if it is certain that nobody needs it.`) : yes
 }
 
-async function factsOn(cluster: Cluster, host: string, context: ActionContext): Promise<StartFacts> {
+async function factsOn(cluster: Cluster, host: string, context: ActionContext): Promise<BootstrapFacts> {
   try {
     const [begun, dirs, status] = await Promise.all([
       hasBegun(context, cluster.name, host),
-      dataDirectories(context.host(host), layoutOn(cluster, host)),
+      readDataDirectories(context.host(host), layoutOn(cluster, host)),
       statusOn(cluster, host, context),
     ])
     return { host, begun, hasData: hasData(dirs, host), ...(status && { answersAs: status.memberId }) }
@@ -100,7 +100,7 @@ export const neverWritten: Precondition<Input> = {
   requires: 'No member that this run started has taken a write.',
   inputs: ['cluster'],
   check: async ({ cluster: name }, context) => {
-    const hosts = await begunHosts(clusterNamed(context.inventory, name), context)
+    const hosts = await findBegunHosts(clusterNamed(context.inventory, name), context)
     return allOf(await waitForAll(hosts.map((host) => isUnwritten(name, host, context))))
   },
 }

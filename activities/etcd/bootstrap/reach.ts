@@ -4,7 +4,7 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { whileListening } from '../../host/inspect/listener.ts'
-import { portsSeenFrom } from '../../host/inspect/ports.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
@@ -22,7 +22,7 @@ export const bootstrapNetwork = defineAction({
   example: { cluster: 'demo' },
   timeoutMs: 120_000,
   run: async (asked, context) => {
-    const problems = await unreached(clusterNamed(context.inventory, asked.cluster), context)
+    const problems = await findUnreachedPeers(clusterNamed(context.inventory, asked.cluster), context)
     return { ok: problems.length === 0, problems }
   },
 })
@@ -31,7 +31,7 @@ export const bootstrapNetwork = defineAction({
  * Checks that every member's host can connect to the peer port of every other, with a temporary listener on each. Returns
  * one sentence for each connection that fails. Only for hosts where etcd does not run yet.
  */
-export async function unreached(cluster: Cluster, context: ActionContext): Promise<string[]> {
+export async function findUnreachedPeers(cluster: Cluster, context: ActionContext): Promise<string[]> {
   const hosts = Object.values(cluster.members)
   const problems = await Promise.all(
     hosts.map(async (host) => {
@@ -42,7 +42,7 @@ export async function unreached(cluster: Cluster, context: ActionContext): Promi
       try {
         return await whileListening(listening, async () => {
           const seen = await Promise.all(
-            hosts.map(async (from) => ({ from, state: (await portsSeenFrom(context.host(from), [at]))[0] })),
+            hosts.map(async (from) => ({ from, state: (await probePorts(context.host(from), [at]))[0] })),
           )
           return seen.flatMap(({ from, state }) =>
             state === 'open'

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { servingEndpoint } from '../client/membership.ts'
+import { findServingEndpoint } from '../client/membership.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 
 export const bootstrapRegister = defineAction({
@@ -56,7 +56,7 @@ async function readRegistration(
   const { members } = clusterNamed(context.inventory, registry)
   const size = Object.keys(clusterNamed(context.inventory, cluster).members).length
   const options = { signal: context.signal }
-  const endpoint = await servingEndpoint(context.cluster(registry), Object.values(members), options)
+  const endpoint = await findServingEndpoint(context.cluster(registry), Object.values(members), options)
   const key = `/_etcd/registry/${token}/_config/size`
   const existing = await endpoint.key(Buffer.from(key), 0, options)
   return { endpoint, key, size, registered: existing && Buffer.from(existing.value).toString() }

@@ -26,7 +26,7 @@ export const bootstrapStart = defineAction({
   example: { cluster: 'demo' },
   timeoutMs: 240_000,
   preconditions: [noClusterYet, logsCreatable, serviceManagersRight],
-  foresees: (_asked, model) => model.members.reduce((next, { host }) => memberStarted(next, host), model),
+  predict: (_asked, model) => model.members.reduce((next, { host }) => memberStarted(next, host), model),
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const hosts = Object.values(cluster.members)

@@ -9,11 +9,11 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { serviceManager } from '../managers/manager.ts'
-import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { movable } from '../data/preconditions.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
-import { begunHosts, begunMark } from './begun.ts'
+import { findBegunHosts, begunMark } from './begun.ts'
 import { neverWritten, onMemberHosts, serviceManagersRight } from './preconditions.ts'
 
 export const bootstrapStop = defineAction({
@@ -33,10 +33,10 @@ export const bootstrapStop = defineAction({
     serviceManagersRight,
     onMemberHosts({ name: movable.name, requires: movable.requires }, movable.check),
   ],
-  foresees: (_asked, model) => model.members.reduce((next, { host }) => memberStopped(next, host), model),
+  predict: (_asked, model) => model.members.reduce((next, { host }) => memberStopped(next, host), model),
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const hosts = await begunHosts(cluster, context)
+    const hosts = await findBegunHosts(cluster, context)
     const paths = await waitForAll(
       hosts.map(async (host) => [host, await takeBack(cluster, host, context)] as const),
     )
@@ -50,7 +50,7 @@ async function takeBack(cluster: Cluster, name: string, context: ActionContext):
   const { stop, disable } = serviceManager(layout.service)
   const signal = { signal: context.signal }
   await host.job(jobKey(context, 'stop'), { argv: stop }, signal)
-  const running = whyNotStopped(await serviceFacts(host, layout))
+  const running = whyNotStopped(await readServiceFacts(host, layout))
   if (running !== '')
     throw new ActionError(
       `etcd on ${name} was stopped, but ${running}. Find out what runs there and stop it, then retry.`,

@@ -4,14 +4,12 @@ import { settingsIn, withSettings } from '../config/config-file.ts'
 import { unitText } from './unit-text.ts'
 
 const layout = (over: Partial<EtcdLayout> = {}): EtcdLayout => ({
-  ...{
-    scheme: 'http',
-    address: 'x',
-    clientPort: 2379,
-    peerPort: 2380,
-    dataDir: '/var/lib/etcd',
-    binDir: '/opt/etcd',
-  },
+  scheme: 'http',
+  address: 'x',
+  clientPort: 2379,
+  peerPort: 2380,
+  dataDir: '/var/lib/etcd',
+  binDir: '/opt/etcd',
   service: { manager: 'systemd', unit: 'etcd.service' },
   config: { format: 'environment', path: '/etc/etcd/etcd.env' },
   ...over,

@@ -5,7 +5,12 @@ import { checkInventory } from './check.ts'
 
 test('a host that was left out and cannot be checked is reported with the reason', async () => {
   const layout = {
-    ...{ scheme: 'http', address: 'h1', clientPort: 1, peerPort: 2, dataDir: '/data', binDir: '/bin' },
+    scheme: 'http',
+    address: 'h1',
+    clientPort: 1,
+    peerPort: 2,
+    dataDir: '/data',
+    binDir: '/bin',
     service: { manager: 'systemd', unit: 'etcd.service' },
     config: { format: 'environment', path: '/etc/etcd.env' },
   }

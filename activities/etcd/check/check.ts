@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
-import { certificateExpiries, certificateObstacles } from '../config/certificates.ts'
-import { runningSettings } from '../config/running-etcd.ts'
+import { readCertificateExpiries, checkCertificateFiles } from '../config/certificates.ts'
+import { readRunningSettings } from '../config/running-etcd.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { valuesOf } from '../settings/settings-text.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
-import { mountsOn } from '../config/mounts.ts'
+import { readMounts } from '../config/mounts.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { tlsSource } from '../client/tls-files.ts'
 import { attempt, InputError } from '../../common/failure.ts'
-import { hostFacts } from '../host/facts.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
 import { isFenced } from '../managers/manager.ts'
-import { serviceFacts } from '../managers/proof.ts'
+import { readServiceFacts } from '../managers/proof.ts'
 import { jobsEndWithLink } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Difference, difference, judgeHost } from './judge-host.ts'
@@ -25,7 +25,10 @@ import { layoutOn } from '../client/look-up.ts'
  * Compares the inventory of a cluster with its hosts and members, and returns the differences. Changes nothing. Throws
  * `InputError` for an unknown cluster.
  */
-export async function checkInventory(environment: EtcdEnvironment, name: string): Promise<readonly Difference[]> {
+export async function checkInventory(
+  environment: EtcdEnvironment,
+  name: string,
+): Promise<readonly Difference[]> {
   const inventory = await environment.inventory()
   const cluster = clusterNamed(inventory, name)
   const own = await checkWorkersFiles(cluster)
@@ -76,7 +79,7 @@ function soon(where: string, path: string, endMs: number | undefined): readonly 
 /** Reports a host that is under `leftOut` in the inventory. */
 async function checkLeftOut(host: RemoteHost, cluster: Cluster): Promise<Difference> {
   const expected = `no host that ${cluster.name} continued without`
-  const facts = await attempt(() => serviceFacts(host, layoutOn(cluster, host.name)))
+  const facts = await attempt(() => readServiceFacts(host, layoutOn(cluster, host.name)))
   const [seen, hint] =
     'why' in facts
       ? [`it cannot be checked: ${facts.why}`, 'If it is gone for good, remove it from leftOut.']
@@ -94,18 +97,18 @@ async function checkHost(
     host,
     'a host that answers',
     'Correct address, ssh or the paths in the inventory.',
-    () => hostFacts(host, layout),
+    () => readHostFacts(host, layout),
   )
   if ('difference' in facts) return [facts.difference]
   const [service, settings, running, dirs, fenced, mounts, programs, versions, jobsEnd] = await Promise.all([
-    asked(host, 'a service manager that knows etcd', '', () => serviceFacts(host, layout)),
+    asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
     asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
       readSettings(host, layout),
     ),
-    runningSettings(host, layout.dataDir),
-    dataDirectories(host, layout),
+    readRunningSettings(host, layout.dataDir),
+    readDataDirectories(host, layout),
     isFenced(host, layout.service),
-    mountsOn(host, layout),
+    readMounts(host, layout),
     realPath(host, layout.binDir),
     layout.versionsDir === undefined ? '' : realPath(host, layout.versionsDir),
     jobsEndWithLink(host),
@@ -133,14 +136,14 @@ async function checkHost(
   ]
 }
 
-type Asked<Value> = { readonly value: Value } | { readonly difference: Difference }
+type ValueOrDifference<Value> = { readonly value: Value } | { readonly difference: Difference }
 
 async function asked<Value>(
   host: RemoteHost,
   expected: string,
   hint: string,
   ask: () => Promise<Value>,
-): Promise<Asked<Value>> {
+): Promise<ValueOrDifference<Value>> {
   const answer = await attempt(ask)
   return 'value' in answer ? answer : { difference: difference(host.name, expected, answer.why, hint) }
 }
@@ -159,8 +162,11 @@ async function checkCertificates(
 ): Promise<readonly Difference[]> {
   const to = { name: host.name, layout }
   const hosts = () => host
-  const wrong = await certificateObstacles({ cluster, to, own: settings, model: { of: to, settings } }, hosts)
-  const ends = await certificateExpiries(host, layout, settings)
+  const wrong = await checkCertificateFiles(
+    { cluster, to, own: settings, model: { of: to, settings } },
+    hosts,
+  )
+  const ends = await readCertificateExpiries(host, layout, settings)
   return [
     ...wrong.map((problem) => difference(host.name, 'certificates that members and clients accept', problem)),
     ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon(host.name, path, endMs))),

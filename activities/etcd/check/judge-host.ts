@@ -23,7 +23,7 @@ export function difference(where: string, expected: string, seen: string, hint =
   return { where, expected, seen, hint }
 }
 
-export interface HostSeen {
+export interface CheckedHost {
   readonly host: string
   readonly cluster: Cluster
   readonly layout: EtcdLayout
@@ -46,7 +46,7 @@ export interface HostSeen {
 }
 
 /** Returns the differences on one host. Pure. */
-export function judgeHost(host: HostSeen): readonly Difference[] {
+export function judgeHost(host: CheckedHost): readonly Difference[] {
   const member = memberOn(host.cluster, host.host)
   const found = [...ofAnyHost(host), ...(member === undefined ? ofSpare(host) : ofMember(host, member))]
   return found.flatMap((one) => (one ? [difference(host.host, ...one)] : []))
@@ -55,7 +55,7 @@ export function judgeHost(host: HostSeen): readonly Difference[] {
 /** A difference without its host, or false if there is none. */
 type Found = readonly [expected: string, seen: string, hint: string] | false
 
-function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: HostSeen): readonly Found[] {
+function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: CheckedHost): readonly Found[] {
   const { binDir, versionsDir } = layout
   const isInstalled = !bringsPrograms(layout)
   const missing = (['etcd', 'etcdctl'] as const).filter((name) => isInstalled && facts[name] === undefined)
@@ -92,7 +92,7 @@ const bringsPrograms = ({ service }: EtcdLayout): boolean => service.manager ===
 const askInspect = ({ name }: Cluster): string =>
   `quorate run etcd-inspect -c ${name} names the cause and the next command.`
 
-function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: HostSeen): readonly Found[] {
+function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedHost): readonly Found[] {
   const hint = seen.members.some(({ id }) => id === inPlace?.identity?.memberId)
     ? `A move may have been interrupted: ${askInspect(cluster)}`
     : 'A spare must be empty. If a member runs here, add it under `members`.'
@@ -104,7 +104,7 @@ function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: HostSeen
   ]
 }
 
-function ofMember(hostSeen: HostSeen, member: string): readonly Found[] {
+function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
   const { cluster, layout, service, fenced, dirs, seen, facts } = hostSeen
   const notByHand = `Do not start it by hand, because its data may be stale: ${askInspect(cluster)}`
   const view = seen.byName[member]
@@ -149,7 +149,7 @@ function ofMember(hostSeen: HostSeen, member: string): readonly Found[] {
   ]
 }
 
-function ofConfig({ host, layout, config, mounts }: HostSeen, member: string): readonly Found[] {
+function ofConfig({ host, layout, config, mounts }: CheckedHost, member: string): readonly Found[] {
   const { path } = layout.config
   if (config === undefined)
     return [[`etcd's configuration in ${path}`, 'no such file', 'Correct config.path.']]

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
-import { formerIdsOn, occupantOf, whyForeign } from '../guard/occupant.ts'
+import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { ifAsked } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
@@ -55,7 +55,7 @@ async function lookAt(
   const { source, seen, host } = asked
   const { name } = source
   try {
-    const occupant = await ifAsked(context, host, () => occupantOf(context, name, host))
+    const occupant = await ifAsked(context, host, () => findOccupant(context, name, host))
     if (occupant === undefined) return { host, state: 'away' }
     const why = whyForeign(seen, name, occupant, formerIdsOn(source, host))
     if (why === undefined) return { host, state: 'back' }

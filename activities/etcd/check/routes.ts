@@ -13,7 +13,10 @@ export interface MemberRoute {
 }
 
 /** Returns the routes that the last calls to the members of a cluster took. */
-export async function routesOf(environment: EtcdEnvironment, name: string): Promise<readonly MemberRoute[]> {
+export async function findRoutes(
+  environment: EtcdEnvironment,
+  name: string,
+): Promise<readonly MemberRoute[]> {
   const cluster = clusterNamed(await environment.inventory(), name)
   const etcd = environment.etcd.cluster(cluster)
   return Object.entries(cluster.members).map(([member, host]) => {

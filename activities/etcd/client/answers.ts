@@ -140,7 +140,7 @@ const alarmKinds: readonly AlarmKind[] = ['NONE', 'NOSPACE', 'CORRUPT']
 
 export type EtcdMember = z.output<typeof member>
 export type Membership = z.output<typeof membershipAnswer>
-export type MemberStatus = z.output<typeof statusAnswer>
+export type EndpointStatus = z.output<typeof statusAnswer>
 export type Alarm = { readonly memberId: string; readonly kind: AlarmKind }
 export type KeyspaceHash = z.output<typeof hashAnswer>
 export type KeyValue = z.output<typeof keyValue>

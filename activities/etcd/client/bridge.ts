@@ -19,7 +19,7 @@ export interface Bridge {
  * Offers a stream as a Unix socket, because gRPC connects only to addresses. A port on loopback would be open to every
  * user of this machine. The socket is in a private directory, accepts one connection, and is then removed.
  */
-export async function bridgeTo(stream: Duplex): Promise<Bridge> {
+export async function openBridge(stream: Duplex): Promise<Bridge> {
   let closed = false
   let near: Duplex | undefined
   let directory: string | undefined

@@ -1,10 +1,10 @@
 import { type ChannelCredentials, type Client, status } from '@grpc/grpc-js'
-import { type Bridge, bridgeTo } from './bridge.ts'
+import { type Bridge, openBridge } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
-import { answers, clientFor, trustFor, unary } from './grpc-call.ts'
+import { streamCall, clientFor, trustFor, unaryCall } from './grpc-call.ts'
 import type { Route } from '../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
-import { createWay, type NoWay, partsOf, type Way } from './way.ts'
+import { createDialer, type NoWay, partsOf, type MemberDialer } from './way.ts'
 
 /** The timeout of one call, and a signal that cancels it. */
 export interface CallOptions {
@@ -36,7 +36,7 @@ export interface ChannelTarget {
   /** TLS files for https. Without them the client trusts Node's own authorities and sends no certificate. */
   readonly tls?: TlsSource
   /** Default: only from the worker. */
-  readonly way?: Way
+  readonly way?: MemberDialer
 }
 
 /**
@@ -49,7 +49,7 @@ export const openChannel = (target: ChannelTarget): Channel => new MemberChannel
 
 class MemberChannel implements Channel {
   readonly #target: ChannelTarget
-  readonly #way: Way
+  readonly #way: MemberDialer
   /** The attempts to connect that are under way. Calls with the same timeout share one. */
   readonly #opening = new Map<string, Promise<Connection | NoWay>>()
   #current: Connection | undefined
@@ -59,7 +59,7 @@ class MemberChannel implements Channel {
 
   constructor(target: ChannelTarget) {
     this.#target = target
-    this.#way = target.way ?? createWay(target.url)
+    this.#way = target.way ?? createDialer(target.url)
   }
 
   route(): Route | undefined {
@@ -77,7 +77,7 @@ class MemberChannel implements Channel {
     if ('silence' in used) throw this.#noWayError(method, used, options)
     used.pending++
     try {
-      yield* answers({ ...this.#target, client: used.client, method }, request, options)
+      yield* streamCall({ ...this.#target, client: used.client, method }, request, options)
     } catch (error) {
       if (error instanceof EtcdError && error.silence !== undefined) used.abandoned = true
       throw error
@@ -113,7 +113,7 @@ class MemberChannel implements Channel {
     const before = used.answers
     used.pending++
     try {
-      const answer = await unary({ ...this.#target, client: used.client, method }, request, options)
+      const answer = await unaryCall({ ...this.#target, client: used.client, method }, request, options)
       used.answers++
       this.#silent = false
       this.#way.noteAnswer(true)
@@ -178,7 +178,7 @@ class MemberChannel implements Channel {
     const { route, stream } = reached
     // gRPC cannot take over a socket, so it opens its own.
     if (route === 'direct') stream.destroy()
-    const bridge = route === 'direct' ? undefined : await bridgeTo(stream)
+    const bridge = route === 'direct' ? undefined : await openBridge(stream)
     const other = this.#closed ? closedChannel : this.#usable(material, from)
     if (other) {
       bridge?.close()

@@ -7,10 +7,10 @@ import { startEtcd } from '../../../test/support/etcd-processes.ts'
 import type { CallOptions } from './channel.ts'
 import { createPages } from './pages.ts'
 import { createEtcdPool } from './pool.ts'
-import { createWay } from './way.ts'
+import { createDialer } from './way.ts'
 
 async function textAt(page: string, options: CallOptions): Promise<string> {
-  const pages = createPages(page, createWay(page), undefined)
+  const pages = createPages(page, createDialer(page), undefined)
   return pages.get(page, options).finally(() => pages.close())
 }
 

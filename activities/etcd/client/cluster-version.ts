@@ -8,7 +8,7 @@ import { TimeoutError } from './pages.ts'
  * Source: etcd's `GET /version`, `etcdcluster` (3.4 to 3.7). Client URLs do not serve it if `--listen-client-http-urls`
  * is set, so the peer URL is tried next.
  */
-export async function clusterVersion(
+export async function readClusterVersion(
   layout: EtcdLayout,
   get: (url: string) => Promise<string>,
 ): Promise<string | undefined> {

@@ -1,4 +1,4 @@
-import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, MemberStatus, Membership } from './answers.ts'
+import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { Route } from '../../host/ssh/race.ts'
 
@@ -26,7 +26,7 @@ export interface EtcdEndpoint {
   route(): Route | undefined
   /** Returns the cluster version as this member sees it, or `undefined` if it does not answer. */
   clusterVersion(options?: CallOptions): Promise<string | undefined>
-  status(options?: CallOptions): Promise<MemberStatus>
+  status(options?: CallOptions): Promise<EndpointStatus>
   /** Returns the membership that the quorum agreed on if `linearizable`, or else the one that this member knows. */
   members(linearizable: boolean, options?: CallOptions): Promise<Membership>
   /** Reads a missing key through the quorum and returns the revision. Throws if there is no quorum. */
@@ -77,9 +77,9 @@ export interface EtcdEndpoint {
  * Called and awaited before each call that changes the cluster. If it throws, the call is not sent. The function that
  * it returns is called when the call has ended.
  */
-export type ChangeObserver = (change: Change) => Promise<(end: ChangeEnd) => void | Promise<void>>
+export type ChangeObserver = (change: EtcdChange) => Promise<(end: ChangeEnd) => void | Promise<void>>
 
-export interface Change {
+export interface EtcdChange {
   readonly host: string
   readonly call: string
   readonly request: object

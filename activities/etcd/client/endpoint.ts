@@ -19,7 +19,7 @@ import type { CallOptions, Channel } from './channel.ts'
 import type { ChangeObserver, EtcdEndpoint } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 
-interface Seat {
+interface EndpointConfig {
   readonly host: string
   readonly url: string
   readonly channel: Channel
@@ -28,7 +28,7 @@ interface Seat {
 }
 
 /** Creates a member's client on top of a channel. */
-export function etcdEndpoint(seat: Seat): EtcdEndpoint {
+export function etcdEndpoint(seat: EndpointConfig): EtcdEndpoint {
   const ask = asker(seat)
   const change = changer(seat)
   return {
@@ -110,7 +110,7 @@ const defaultTimeoutMs = 2000
 /** Changes take longer than reads, because a quorum of the members writes them to disk. */
 const changeTimeoutMs = 7000
 
-function asker({ channel }: Seat) {
+function asker({ channel }: EndpointConfig) {
   return async <Answer extends z.ZodType>(
     method: string,
     request: object,
@@ -120,7 +120,7 @@ function asker({ channel }: Seat) {
     answer.parse(await channel.call(method, request, { timeoutMs: defaultTimeoutMs, ...options }))
 }
 
-function changer(seat: Seat) {
+function changer(seat: EndpointConfig) {
   const ask = asker(seat)
   return async <Answer extends z.ZodType>(
     call: string,

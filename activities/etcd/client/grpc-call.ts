@@ -72,7 +72,7 @@ function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }):
   return () => signal?.removeEventListener('abort', cancel)
 }
 
-export async function* answers(target: Call, request: object, options: CallLimits): AsyncGenerator {
+export async function* streamCall(target: Call, request: object, options: CallLimits): AsyncGenerator {
   const deadline = Date.now() + options.timeoutMs
   const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options, deadline))
   const forget = cancelledBy(options.signal, call)
@@ -89,7 +89,7 @@ export async function* answers(target: Call, request: object, options: CallLimit
 const isServiceError = (error: unknown): error is ServiceError =>
   error instanceof Error && 'code' in error && 'details' in error
 
-export function unary(target: Call, request: object, options: CallLimits) {
+export function unaryCall(target: Call, request: object, options: CallLimits) {
   const deadline = Date.now() + options.timeoutMs
   return new Promise<unknown>((resolve, reject) => {
     const call = target.client.makeUnaryRequest(

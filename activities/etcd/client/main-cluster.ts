@@ -1,7 +1,7 @@
 import type { EtcdMember } from './answers.ts'
 
 /** What the etcd on one host says about the cluster that it belongs to. */
-export interface Claim {
+export interface ClusterClaim {
   readonly clusterId: string
   readonly memberId: string
   /** Its membership, if it returned one. */
@@ -16,7 +16,7 @@ export interface Claim {
  * minority never wins against such a majority, because it may be an empty cluster beside one that only lacks a leader.
  * Pure.
  */
-export function mainCluster<Each extends Claim>(
+export function mainCluster<Each extends ClusterClaim>(
   claims: readonly Each[],
   size: number,
 ): readonly Each[] | undefined {
@@ -28,7 +28,7 @@ export function mainCluster<Each extends Claim>(
   return serving.length === 1 ? serving[0] : undefined
 }
 
-function byCluster<Each extends Claim>(claims: readonly Each[]): readonly (readonly Each[])[] {
+function byCluster<Each extends ClusterClaim>(claims: readonly Each[]): readonly (readonly Each[])[] {
   const clusters: Each[][] = []
   // Those that read come first, so that the others find the cluster that lists them.
   for (const claim of claims.toSorted((one, other) => Number(other.reads) - Number(one.reads))) {
@@ -41,8 +41,8 @@ function byCluster<Each extends Claim>(claims: readonly Each[]): readonly (reado
 }
 
 /** `--force-new-cluster` keeps the cluster ID, so two quorums with one ID are told apart by their memberships. */
-const areApart = (one: Claim, other: Claim): boolean =>
+const areApart = (one: ClusterClaim, other: ClusterClaim): boolean =>
   one.clusterId !== other.clusterId || (one.reads && other.reads && !(lists(one, other) && lists(other, one)))
 
-const lists = ({ members }: Claim, { memberId }: Claim): boolean =>
+const lists = ({ members }: ClusterClaim, { memberId }: ClusterClaim): boolean =>
   members?.some(({ id }) => id === memberId) ?? true

@@ -44,7 +44,7 @@ async function firstOfMainCluster(
 }
 
 /** Reads the membership through the quorum. Throws `EtcdError` if no host answers. */
-export async function quorumMembership(
+export async function readQuorumMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},
@@ -54,7 +54,7 @@ export async function quorumMembership(
 }
 
 /** Reads the membership through the quorum from every host. Hosts that do not answer or have strayed are left out. */
-export async function everyMembership(
+export async function readEveryMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},
@@ -74,7 +74,7 @@ export async function readMembership(endpoint: EtcdEndpoint, options: CallOption
 }
 
 /** Returns the client of the first host whose member can read through the quorum. */
-export async function servingEndpoint(
+export async function findServingEndpoint(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},

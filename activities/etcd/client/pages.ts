@@ -2,10 +2,10 @@ import { Agent, get } from 'node:http'
 import { connect, isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { checkServerIdentity, connect as connectSecurely } from 'node:tls'
-import { bridgeTo } from './bridge.ts'
+import { openBridge } from './bridge.ts'
 import type { CallOptions } from './channel.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
-import { partsOf, type Way } from './way.ts'
+import { partsOf, type MemberDialer } from './way.ts'
 
 /** The pages that one port of a member serves over HTTP, such as `/version` and `/metrics`. */
 export interface Pages {
@@ -19,7 +19,7 @@ export class TimeoutError extends Error {
 }
 
 /** Keeps a connection open for a while, because one through SSH may cost a process on the host. */
-export function createPages(origin: string, way: Way, tls: TlsSource | undefined): Pages {
+export function createPages(origin: string, way: MemberDialer, tls: TlsSource | undefined): Pages {
   const agent = new Agent({ keepAlive: true, maxFreeSockets: 1, timeout: 30_000 })
   const { secure, authority } = partsOf(origin)
   const ask = async (url: string, { timeoutMs = 2000, signal }: CallOptions, again: boolean) => {
@@ -68,7 +68,7 @@ const late = (timeoutMs: number) => new TimeoutError(`no answer within ${timeout
 
 async function openSocket(
   origin: string,
-  way: Way,
+  way: MemberDialer,
   material: TlsMaterial | undefined,
   timeoutMs: number,
 ): Promise<Duplex> {
@@ -78,7 +78,7 @@ async function openSocket(
     throw reached.words === undefined ? late(timeoutMs) : new Error(reached.words)
   }
   const { route, stream } = reached
-  const socket = route === 'direct' ? stream : connect((await bridgeTo(stream)).path)
+  const socket = route === 'direct' ? stream : connect((await openBridge(stream)).path)
   const { address, secure } = partsOf(origin)
   if (!secure) return socket
   return connectSecurely({

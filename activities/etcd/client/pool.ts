@@ -2,12 +2,12 @@ import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from './look-up.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { ChangeObserver, EtcdCluster } from './cluster.ts'
-import { clusterVersion } from './cluster-version.ts'
+import { readClusterVersion } from './cluster-version.ts'
 import { etcdEndpoint } from './endpoint.ts'
 import { createPages, type Pages } from './pages.ts'
 import { tlsSource, type TlsSource } from './tls-files.ts'
 import { type TokenKeeper, tokenKeeper, withToken } from './token.ts'
-import { createWay, type Way } from './way.ts'
+import { createDialer, type MemberDialer } from './way.ts'
 import type { OwnHost } from '../../host/ssh/own-host.ts'
 
 /** A worker's channels to etcd members. Each is opened on first use and stays open until the pool is closed. */
@@ -46,7 +46,7 @@ interface Channels {
 }
 
 interface Port {
-  readonly way: Way
+  readonly way: MemberDialer
   readonly pages: Pages
   channel?: Channel
 }
@@ -61,7 +61,7 @@ function createChannels({ name, tls: files, auth }: Cluster, ownHosts: OwnHosts)
     const key = `${host} ${new URL(url).origin}`
     const known = ports.get(key)
     if (known) return known
-    const way = createWay(url, () => ownHosts(host))
+    const way = createDialer(url, () => ownHosts(host))
     const port = { way, pages: createPages(url, way, tls) }
     ports.set(key, port)
     return port
@@ -95,7 +95,7 @@ function etcdCluster(cluster: Cluster, channels: Channels, observe: ChangeObserv
         host,
         url,
         channel: channels.channel(host, url),
-        clusterVersion: (options) => clusterVersion(layout, (page) => channels.get(host, page, options)),
+        clusterVersion: (options) => readClusterVersion(layout, (page) => channels.get(host, page, options)),
         ...(observe && { observe }),
       })
     },

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { MemberStatus, Membership } from './answers.ts'
+import type { EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered } from './errors.ts'
@@ -9,7 +9,7 @@ export interface SeatFacts {
   readonly member: string
   readonly host: string
   readonly url: string
-  readonly status?: MemberStatus
+  readonly status?: EndpointStatus
   readonly membership?: Membership
   /** True if `membership` was read through the quorum. */
   readonly linearizable: boolean

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
 import { type Channel, longestRepeatedMs, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
-import { secretValue } from '../../common/redact/secret-value.ts'
+import { resolveSecret } from '../../common/redact/secret-value.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
 /**
@@ -22,7 +22,7 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
   const pending = new Map<Channel, Promise<string>>()
   let latest: string | undefined
   const logIn = async (member: Channel, timeoutMs: number) => {
-    const login = { name: auth.user, password: await passwordOf(cluster, auth) }
+    const login = { name: auth.user, password: await readPassword(cluster, auth) }
     latest = await tokenFrom([member, ...others().filter((other) => other !== member)], login, timeoutMs)
     secrets.add(`token of ${auth.user} in ${cluster}`, latest)
     tokens.set(member, latest)
@@ -121,6 +121,6 @@ async function tokenFrom(
   }
 }
 
-/** Reads the password of a cluster's user. See `secretValue`. */
-export const passwordOf = (cluster: string, auth: EtcdAuth): Promise<string> =>
-  secretValue(auth.password, `clusters.${cluster}.auth.password in the inventory`)
+/** Reads the password of a cluster's user. See `resolveSecret`. */
+export const readPassword = (cluster: string, auth: EtcdAuth): Promise<string> =>
+  resolveSecret(auth.password, `clusters.${cluster}.auth.password in the inventory`)

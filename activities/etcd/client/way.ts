@@ -24,7 +24,7 @@ export interface NoWay {
 }
 
 /** The way to one port of a member: from the worker, or from the member's own host through SSH. */
-export interface Way {
+export interface MemberDialer {
   /** Opens a connection by the route that works first. */
   connect(timeoutMs: number): Promise<Reached | NoWay>
   /** Opens a connection from the member's own host. */
@@ -45,7 +45,7 @@ export function partsOf(url: string) {
   return { authority, address: withoutBrackets(hostname), port: Number(port || (secure ? 443 : 80)), secure }
 }
 
-export function createWay(url: string, findHost: FindOwnHost = async () => undefined): Way {
+export function createDialer(url: string, findHost: FindOwnHost = async () => undefined): MemberDialer {
   const { address, port } = partsOf(url)
   let route: Route | undefined
   let silent = false

@@ -1,6 +1,6 @@
 import { isBoolean, isDuration } from '../settings/flag-kinds.ts'
 import { nanoseconds } from '../settings/go-duration.ts'
-import type { Found, Way } from '../settings/settings-text.ts'
+import type { Found, SettingSource } from '../settings/settings-text.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
@@ -47,7 +47,7 @@ export function runDifferences({ host, path, format, read, running }: Compared):
  */
 export function setElsewhere(
   wanted: Readonly<Record<string, string | null>>,
-  way: Way,
+  way: SettingSource,
   read: Settings,
   elsewhere: Settings,
 ): { readonly same: readonly string[]; readonly other: readonly string[] } {
@@ -67,9 +67,18 @@ export function setElsewhere(
 
 /** Settings that etcd reads only if it has no data yet. */
 export const forming: ReadonlySet<string> = new Set([
-  ...['initial-cluster', 'initial-cluster-state', 'initial-cluster-token', 'force-new-cluster'],
-  ...['initial-advertise-peer-urls', 'discovery', 'discovery-proxy', 'discovery-fallback', 'discovery-srv'],
-  ...['discovery-srv-name', 'discovery-token', 'discovery-endpoints'],
+  'initial-cluster',
+  'initial-cluster-state',
+  'initial-cluster-token',
+  'force-new-cluster',
+  'initial-advertise-peer-urls',
+  'discovery',
+  'discovery-proxy',
+  'discovery-fallback',
+  'discovery-srv',
+  'discovery-srv-name',
+  'discovery-token',
+  'discovery-endpoints',
 ])
 
 /** Hides values that may contain a secret. */

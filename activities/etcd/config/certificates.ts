@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { certificateProblems, expiryOf, isSignedBy } from '../../host/inspect/judge-certificate.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { sideOf } from './member-urls.ts'
 import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } from './model-settings.ts'
@@ -21,7 +21,7 @@ interface Certificates {
  * Returns the problems of the certificates that etcd on a host would use, one sentence each. They are named by the
  * host's own settings, or else by those of the model. Private keys never leave the host.
  */
-export async function certificateObstacles(
+export async function checkCertificateFiles(
   { cluster, to, own, model }: Certificates,
   hostNamed: (name: string) => RemoteHost,
 ): Promise<readonly string[]> {
@@ -34,7 +34,12 @@ export async function certificateObstacles(
   }
   if (!secured.client && !secured.peer) return []
   const [here, there] = [hostNamed(to.name), hostNamed(model.of.name)]
-  const settings = await tlsSettingsOn(here, { own, model: model.settings ?? new Map(), from: model.of, to })
+  const settings = await readTlsSettings(here, {
+    own,
+    model: model.settings ?? new Map(),
+    from: model.of,
+    to,
+  })
   const trusted = {
     client: await workersAuthority(cluster),
     peer: await fileAuthority(there, model.settings?.get('peer-trusted-ca-file')),
@@ -67,7 +72,7 @@ async function peerTrust(
   certFile: string | undefined,
 ): Promise<readonly string[]> {
   if (caFile === undefined || certFile === undefined) return []
-  const [ca, cert] = await Promise.all([textOnHost(host, caFile), textOnHost(peer, certFile)])
+  const [ca, cert] = await Promise.all([readTextOnHost(host, caFile), readTextOnHost(peer, certFile)])
   if (ca === undefined || cert === undefined || isSignedBy(cert, ca)) return []
   return [
     `${caFile} on ${host.name} does not contain the authority that signed ${certFile} of ${peer.name}, so etcd there would reject its peers. Add the authority of the peers to that file.`,
@@ -75,7 +80,7 @@ async function peerTrust(
 }
 
 /** Returns the expiry dates of the certificates that etcd on a host uses. */
-export async function certificateExpiries(
+export async function readCertificateExpiries(
   host: RemoteHost,
   layout: EtcdLayout,
   settings: Settings,
@@ -84,7 +89,7 @@ export async function certificateExpiries(
   const flags = ['cert-file', 'peer-cert-file', 'trusted-ca-file', 'peer-trusted-ca-file']
   const paths = new Set(flags.flatMap((flag) => settings.get(flag) ?? []))
   const ends = await Promise.all(
-    [...paths].map(async (path) => ({ path, endMs: expiryOf((await textOnHost(host, path)) ?? '') })),
+    [...paths].map(async (path) => ({ path, endMs: expiryOf((await readTextOnHost(host, path)) ?? '') })),
   )
   return ends.flatMap(({ path, endMs }) => (endMs === undefined ? [] : [{ path, endMs }]))
 }
@@ -100,13 +105,13 @@ interface Sources {
  * Returns the TLS settings for etcd on a host: its own, and those of the model where it has none. A path that contains
  * the name of the model's host is adapted if that file exists.
  */
-export async function tlsSettingsOn(
+export async function readTlsSettings(
   host: RemoteHost,
   { own, model, from, to }: Sources,
 ): Promise<ReadonlyMap<string, string>> {
   const missing = tlsPaths.filter((flag) => !own?.has(flag) && model.has(flag))
   const candidates = missing.map((flag) => renamedPath(model.get(flag) ?? '', from, to))
-  const there = await existingOf(host, candidates)
+  const there = await findExistingFiles(host, candidates)
   const copied = missing.map((flag, index) => {
     const renamed = candidates[index] ?? ''
     return [flag, there.has(renamed) ? renamed : (model.get(flag) ?? '')] as const
@@ -120,7 +125,10 @@ export async function tlsSettingsOn(
 }
 
 /** Returns those of the paths that exist on a host. */
-export async function existingOf(host: RemoteHost, paths: readonly string[]): Promise<ReadonlySet<string>> {
+export async function findExistingFiles(
+  host: RemoteHost,
+  paths: readonly string[],
+): Promise<ReadonlySet<string>> {
   if (paths.length === 0) return new Set()
   const script = 'for path; do [ ! -e "$path" ] || printf "%s\\n" "$path"; done'
   const { stdout } = await host.exec({
@@ -160,9 +168,9 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
     [`${prefix}key-file`]: keyFile,
     ...(caFile && { [`${prefix}trusted-ca-file`]: caFile }),
   }
-  const there = await existingOf(host, Object.values(files))
+  const there = await findExistingFiles(host, Object.values(files))
   const missing = Object.entries(files).filter(([, path]) => !there.has(path))
-  const pem = await textOnHost(host, certFile)
+  const pem = await readTextOnHost(host, certFile)
   const where = `${certFile} on ${host.name}`
   const keyed = missing.length > 0 || pem === undefined || (await keyFits(host, certFile, keyFile))
   return [
@@ -178,7 +186,7 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
           nowMs: Date.now(),
           authority: authority ?? {
             where: 'its own authority',
-            pem: (caFile && (await textOnHost(host, caFile))) || pem,
+            pem: (caFile && (await readTextOnHost(host, caFile))) || pem,
           },
         })),
     ...(keyed ? [] : [`${keyFile} on ${host.name} is not the key of ${certFile}. Replace one of them.`]),
@@ -211,6 +219,6 @@ async function workersAuthority({ name, tls }: Cluster): Promise<Authority | und
 }
 
 async function fileAuthority(host: RemoteHost, path: string | undefined): Promise<Authority | undefined> {
-  const pem = path === undefined ? undefined : await textOnHost(host, path)
+  const pem = path === undefined ? undefined : await readTextOnHost(host, path)
   return path === undefined || pem === undefined ? undefined : { where: `${path} of ${host.name}`, pem }
 }

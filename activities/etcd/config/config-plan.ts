@@ -6,16 +6,16 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { setElsewhere } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound, settingsIn, withSettings } from './config-file.ts'
 import { movedUrls } from './listen-urls.ts'
-import { hostOfPeer, quorumMembership } from '../client/membership.ts'
+import { hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 import { initialClusterText, memberSettings } from './member-settings.ts'
 import { movedMemberUrls, urlsIn } from './member-urls.ts'
-import { tlsSettingsOn } from './certificates.ts'
+import { readTlsSettings } from './certificates.ts'
 import { carriedOver, isTlsPath, type Named, usesTls } from './model-settings.ts'
-import { type Mounts, mountsOn, pathSeen, refuseUnknownMounts, tlsPathsOnHost } from './mounts.ts'
-import { ownAddresses } from './own-addresses.ts'
+import { type Mounts, readMounts, pathSeen, refuseUnknownMounts, findTlsPaths } from './mounts.ts'
+import { readOwnAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
-import { runningSettings } from './running-etcd.ts'
-import { serviceSettings, withServiceTls } from './service-settings.ts'
+import { readRunningSettings } from './running-etcd.ts'
+import { readServiceSettings, withServiceTls } from './service-settings.ts'
 import type { Found, SettingChanges } from '../settings/settings-text.ts'
 import { isManifest, notWritten } from './static-pod.ts'
 
@@ -35,15 +35,15 @@ export interface ConfigAsked {
  * Returns the new text of a member's file, its format, and the text before (`undefined` without a file). Changes
  * nothing.
  */
-export async function plannedConfig(cluster: Cluster, asked: ConfigAsked, context: ActionContext) {
+export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: ActionContext) {
   const to = { name: asked.host, layout: layoutOn(cluster, asked.host) }
   const from = asked.from ? { name: asked.from, layout: layoutOn(cluster, asked.from) } : undefined
   const here = context.host(to.name)
   const [before, model, bind, mounts] = await Promise.all([
     readConfig(here, to.layout),
     from && modelOn(context.host(from.name), from),
-    ownAddresses(here, to.layout.address),
-    mountsOn(here, to.layout),
+    readOwnAddresses(here, to.layout.address),
+    readMounts(here, to.layout),
   ])
   const start = startingText(before, to, model)
   const format = formatOf(to.layout, start.text)
@@ -79,7 +79,7 @@ export async function plannedConfig(cluster: Cluster, asked: ConfigAsked, contex
   })
   const changes = { ...copied, ...owned, ...settings }
   return {
-    text: await textWith(here, to.layout, { ...start, ...afterStop(context) }, changes),
+    text: await editConfigText(here, to.layout, { ...start, ...afterStop(context) }, changes),
     format,
     before,
   }
@@ -92,7 +92,7 @@ export const discovers = ({ settings }: Pick<ConfigAsked, 'settings'>): boolean 
   Object.entries(settings).some(([flag, value]) => flag.startsWith('discovery') && value !== '')
 
 /** Returns a host's file before and after a change of settings, and the settings before. Changes nothing. */
-export async function plannedSettings(
+export async function planSettings(
   cluster: Cluster,
   { host: name, settings }: Pick<ConfigAsked, 'host' | 'settings'>,
   context: ActionContext,
@@ -105,7 +105,12 @@ export async function plannedSettings(
       { precondition: 'config-editable' },
     )
   const known = naming(host, layout, () => settingsIn(formatOf(layout, former), former))
-  const text = await textWith(host, layout, { text: former, ...afterStop(context) }, asChanges(settings))
+  const text = await editConfigText(
+    host,
+    layout,
+    { text: former, ...afterStop(context) },
+    asChanges(settings),
+  )
   return { layout, former, known, text }
 }
 
@@ -113,15 +118,15 @@ export async function plannedSettings(
  * Changes settings in a host's text. Skips those that another place on the host already sets to the same value. Throws
  * `RefusedError` if another place sets a different value and etcd would refuse to start with both.
  */
-export async function textWith(
+export async function editConfigText(
   host: RemoteHost,
   layout: EtcdLayout,
   { text, of, stopped }: Start,
   changes: SettingChanges,
 ): Promise<string> {
   const [service, running] = await Promise.all([
-    serviceSettings(host, layout),
-    stopped ? undefined : runningSettings(host, layout.dataDir),
+    readServiceSettings(host, layout),
+    stopped ? undefined : readRunningSettings(host, layout.dataDir),
   ])
   const format = formatOf(layout, text)
   const read = of ? new Map<string, Found>() : naming(host, layout, () => settingsFound(format, text))
@@ -230,10 +235,10 @@ async function tlsFromModel({ own, model, to, mounts, whole }: Copying, context:
   const from = model.of
   const here = context.host(to.name)
   const [ownFiles, modelFiles] = await Promise.all([
-    whole ? undefined : tlsPathsOnHost(here, to.layout, own),
-    tlsPathsOnHost(context.host(from.name), from.layout, model.settings),
+    whole ? undefined : findTlsPaths(here, to.layout, own),
+    findTlsPaths(context.host(from.name), from.layout, model.settings),
   ])
-  const settings = await tlsSettingsOn(here, { own: ownFiles, model: modelFiles, from, to })
+  const settings = await readTlsSettings(here, { own: ownFiles, model: modelFiles, from, to })
   return new Map(
     [...settings].map(([flag, value]) => [flag, isTlsPath(flag) ? pathSeen(mounts, value) : value]),
   )
@@ -255,7 +260,7 @@ async function membershipText(
   if (state === 'new') throw new RefusedError(noMembers(host), { precondition: 'initial-cluster-given' })
   const others = Object.entries(cluster.members).filter(([name]) => name !== member)
   if (others.length === 0) return initialClusterText({ [member]: configured })
-  const { members } = await quorumMembership(
+  const { members } = await readQuorumMembership(
     context.cluster(cluster.name),
     others.map(([, on]) => on),
     { signal: context.signal },

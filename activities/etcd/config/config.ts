@@ -3,10 +3,10 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { makeCertificates, missingCertificates } from './pod-certificates.ts'
-import { type Place, restoreManifest, writeManifest } from './manifest-write.ts'
+import { makeCertificates, findMissingCertificates } from './pod-certificates.ts'
+import { type PodHost, restoreManifest, writeManifest } from './manifest-write.ts'
 import { settingsIn } from './config-file.ts'
-import { plannedConfig, plannedSettings } from './config-plan.ts'
+import { planConfig, planSettings } from './config-plan.ts'
 import {
   configWritable,
   initialClusterGiven,
@@ -52,11 +52,11 @@ export const configWrite = defineAction({
   preconditions: [initialClusterGiven, configWritable, memberConfigurable],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    const { text, format, before } = await plannedConfig(cluster, asked, context)
+    const { text, format, before } = await planConfig(cluster, asked, context)
     const layout = layoutOn(cluster, asked.host)
     const hostNamed = (name: string) => context.host(name)
     const settings = settingsIn(format, text)
-    const missing = await missingCertificates(cluster, asked.host, settings, hostNamed)
+    const missing = await findMissingCertificates(cluster, asked.host, settings, hostNamed)
     if (missing) await makeCertificates(missing, cluster, hostNamed)
     return write(context, { host: asked.host, layout }, text, before)
   },
@@ -82,7 +82,7 @@ export const configSet = defineAction({
   preconditions: [configWritable, settingsChangeable],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    const { layout, former, known, text } = await plannedSettings(cluster, asked, context)
+    const { layout, former, known, text } = await planSettings(cluster, asked, context)
     const before = [...known].filter(([flag]) => flag in asked.settings)
     const place = { host: asked.host, layout }
     return { ...(await write(context, place, text, former)), before: Object.fromEntries(before) }
@@ -109,7 +109,7 @@ export const configRestore = defineAction({
   },
 })
 
-async function write(context: ActionContext, place: Place, text: string, before: string | undefined) {
+async function write(context: ActionContext, place: PodHost, text: string, before: string | undefined) {
   if (place.layout.config.format === 'manifest') await writeManifest(context, place, { text, before })
   else await runScript(context, place, { script: writeScript, stdin: text })
   return { path: place.layout.config.path, changed: text !== before }
@@ -121,7 +121,7 @@ async function write(context: ActionContext, place: Place, text: string, before:
  */
 async function runScript(
   context: ActionContext,
-  { host, layout: { config } }: Place,
+  { host, layout: { config } }: PodHost,
   { script, ...input }: { readonly script: string; readonly stdin?: string },
 ): Promise<void> {
   const copy = `${config.path}.quorate-${context.run.key}`

@@ -1,7 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../../host/files/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type Mounts, mountsOn, pathSeen } from './mounts.ts'
+import { type Mounts, readMounts, pathSeen } from './mounts.ts'
 
 /** Compares the directory of the write-ahead log with the inventory. Returns the difference as a sentence, or "". */
 export async function whyLogElsewhere(
@@ -10,7 +10,7 @@ export async function whyLogElsewhere(
   settings: ReadonlyMap<string, string> | undefined,
 ): Promise<string> {
   if (settings === undefined) return ''
-  return judgeLog({ host: host.name, layout, settings, mounts: await mountsOn(host, layout) })
+  return judgeLog({ host: host.name, layout, settings, mounts: await readMounts(host, layout) })
 }
 
 interface LogSeen {

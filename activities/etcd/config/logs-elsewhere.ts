@@ -5,7 +5,7 @@ import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/fai
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { whyLogElsewhere } from './log-place.ts'
-import { settingsAsWritten } from './settings-on-host.ts'
+import { readWrittenSettings } from './settings-on-host.ts'
 
 export const logInPlace: Precondition<{ readonly cluster: string; readonly host: string }> = {
   name: 'log-in-place',
@@ -39,7 +39,7 @@ export async function refuseLogElsewhere(
  * Returns the hosts whose log lies in another directory than the inventory says, one sentence each. Skips unreachable
  * hosts.
  */
-export async function logsElsewhere(
+export async function findLogsElsewhere(
   context: ActionContext,
   cluster: Cluster,
   hosts: readonly string[],
@@ -57,5 +57,5 @@ export async function logsElsewhere(
 
 async function differenceOn(context: ActionContext, cluster: Cluster, name: string): Promise<string> {
   const [host, layout] = [context.host(name), layoutOn(cluster, name)]
-  return whyLogElsewhere(host, layout, await settingsAsWritten(host, layout))
+  return whyLogElsewhere(host, layout, await readWrittenSettings(host, layout))
 }

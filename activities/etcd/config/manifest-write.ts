@@ -5,7 +5,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { manifestFunctions } from './manifest-place.ts'
 
 /** A host, and how etcd runs there. */
-export interface Place {
+export interface PodHost {
   readonly host: string
   readonly layout: EtcdLayout
 }
@@ -24,7 +24,7 @@ interface Written {
  */
 export async function writeManifest(
   context: ActionContext,
-  place: Place,
+  place: PodHost,
   { text, before, of }: Written,
 ): Promise<void> {
   if (text === before) return
@@ -35,7 +35,7 @@ export async function writeManifest(
 }
 
 /** Restores the manifest as it was before this run wrote it. Does nothing if this run did not write it. */
-export function restoreManifest(context: ActionContext, place: Place, of?: string): Promise<void> {
+export function restoreManifest(context: ActionContext, place: PodHost, of?: string): Promise<void> {
   return runScript(context, place, [manifestScripts.restore, keptAs(context, of)])
 }
 
@@ -44,7 +44,7 @@ const keptAs = ({ run }: ActionContext, of?: string): string =>
 
 async function runScript(
   context: ActionContext,
-  { host, layout: { config } }: Place,
+  { host, layout: { config } }: PodHost,
   [script, ...words]: readonly [string, ...(readonly string[])],
   stdin?: string,
 ): Promise<void> {

@@ -3,7 +3,7 @@ import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { settingsAsWritten } from './settings-on-host.ts'
+import { readWrittenSettings } from './settings-on-host.ts'
 
 /** The place that a member's URLs are for, before and after a change. */
 export interface UrlMove {
@@ -89,12 +89,12 @@ export function newPeerUrl(layout: EtcdLayout, ofPeers: readonly string[]): stri
 }
 
 /** Returns the peer URLs that the member in the configuration of `from` has on a host. Needs no running cluster. */
-export async function peerUrlsFor(
+export async function findPeerUrls(
   context: ActionContext,
   cluster: Cluster,
   { from, host }: { readonly from: string; readonly host: string },
 ): Promise<readonly string[]> {
   const move = { from: layoutOn(cluster, from), to: layoutOn(cluster, host), sameHost: from === host }
-  const settings = await settingsAsWritten(context.host(from), move.from)
+  const settings = await readWrittenSettings(context.host(from), move.from)
   return movedMemberUrls(urlsIn(settings?.get('initial-advertise-peer-urls')), move, 'peerPort')
 }

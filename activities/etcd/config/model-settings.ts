@@ -8,17 +8,35 @@ export interface Named {
 
 /** Flags with the path of a certificate or key. The path may contain the name of its host. */
 export const tlsPaths = [
-  ...['cert-file', 'key-file', 'trusted-ca-file', 'client-cert-file', 'client-key-file', 'client-crl-file'],
-  ...['peer-cert-file', 'peer-key-file', 'peer-trusted-ca-file', 'peer-client-cert-file'],
-  ...['peer-client-key-file', 'peer-crl-file'],
+  'cert-file',
+  'key-file',
+  'trusted-ca-file',
+  'client-cert-file',
+  'client-key-file',
+  'client-crl-file',
+  'peer-cert-file',
+  'peer-key-file',
+  'peer-trusted-ca-file',
+  'peer-client-cert-file',
+  'peer-client-key-file',
+  'peer-crl-file',
 ] as const
 
 export const isTlsPath = (flag: string): boolean => tlsPaths.some((path) => path === flag)
 
 const tlsRules = [
-  ...['client-cert-auth', 'peer-client-cert-auth', 'auto-tls', 'peer-auto-tls', 'cipher-suites'],
-  ...['peer-cert-allowed-cn', 'peer-cert-allowed-hostname', 'client-cert-allowed-hostname'],
-  ...['peer-skip-client-san-verification', 'tls-min-version', 'tls-max-version', 'self-signed-cert-validity'],
+  'client-cert-auth',
+  'peer-client-cert-auth',
+  'auto-tls',
+  'peer-auto-tls',
+  'cipher-suites',
+  'peer-cert-allowed-cn',
+  'peer-cert-allowed-hostname',
+  'client-cert-allowed-hostname',
+  'peer-skip-client-san-verification',
+  'tls-min-version',
+  'tls-max-version',
+  'self-signed-cert-validity',
 ] as const
 
 export const isTlsSetting = (flag: string): boolean =>
@@ -26,9 +44,21 @@ export const isTlsSetting = (flag: string): boolean =>
 
 /** Settings that should be the same on all members, so that a member behaves the same on its new host. */
 const ofTheCluster = [
-  ...['quota-backend-bytes', 'auto-compaction-mode', 'auto-compaction-retention', 'snapshot-count'],
-  ...['heartbeat-interval', 'election-timeout', 'pre-vote', 'strict-reconfig-check', 'max-request-bytes'],
-  ...['max-txn-ops', 'max-learners', 'auth-token', 'auth-token-ttl', 'bcrypt-cost', 'feature-gates'],
+  'quota-backend-bytes',
+  'auto-compaction-mode',
+  'auto-compaction-retention',
+  'snapshot-count',
+  'heartbeat-interval',
+  'election-timeout',
+  'pre-vote',
+  'strict-reconfig-check',
+  'max-request-bytes',
+  'max-txn-ops',
+  'max-learners',
+  'auth-token',
+  'auth-token-ttl',
+  'bcrypt-cost',
+  'feature-gates',
 ] as const
 
 /** Returns true if the peers of a member with these settings use TLS. They may differ in that from its clients. */

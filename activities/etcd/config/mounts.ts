@@ -8,7 +8,7 @@ import { tlsPaths } from './model-settings.ts'
 export type Mounts = NonNullable<EtcdLayout['mounts']>
 
 /** Returns the mounts from the inventory, or else from the container itself. Returns `undefined` if there are none. */
-export async function mountsOn(
+export async function readMounts(
   host: RemoteHost,
   { mounts, service }: Pick<EtcdLayout, 'mounts' | 'service'>,
 ): Promise<Mounts | undefined> {
@@ -46,7 +46,7 @@ export function movedPath(
 }
 
 /** Converts the paths of certificates and keys in settings to paths on the host. */
-export async function tlsPathsOnHost(
+export async function findTlsPaths(
   host: RemoteHost,
   layout: EtcdLayout,
   settings: ReadonlyMap<string, string>,
@@ -56,7 +56,7 @@ export async function tlsPathsOnHost(
     return path ? [[flag, path] as const] : []
   })
   if (paths.length === 0) return settings
-  const mounts = await mountsOn(host, layout)
+  const mounts = await readMounts(host, layout)
   return new Map([...settings, ...paths.map(([flag, path]) => [flag, pathOnHost(mounts, path)] as const)])
 }
 

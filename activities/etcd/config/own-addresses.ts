@@ -4,7 +4,7 @@ import { isLoopback } from '../../../dsl/util/address.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Resolves a name to addresses of the host itself: at most one for IPv4 and one for IPv6. */
-export async function ownAddresses(host: RemoteHost, name: string): Promise<readonly string[]> {
+export async function readOwnAddresses(host: RemoteHost, name: string): Promise<readonly string[]> {
   if (isIP(name) !== 0) return [name]
   const known = await lookup(name, { all: true }).catch(() => [])
   const argv = ['sh', '-c', script, 'sh', name, ...known.map(({ address }) => address)]
@@ -17,7 +17,7 @@ export async function ownAddresses(host: RemoteHost, name: string): Promise<read
 /** Returns true if a host is seen to have an address, or one that a name resolves to. `main` is its known address. */
 export async function isOwnAddress(host: RemoteHost, name: string, main: string): Promise<boolean> {
   if (isLoopback(name)) return isLoopback(main)
-  if (isIP(name) === 0) return (await ownAddresses(host, name)).length > 0
+  if (isIP(name) === 0) return (await readOwnAddresses(host, name)).length > 0
   return (await host.exec({ reads: true, argv: ['sh', '-c', script, 'sh', name, name] })).stdout !== ''
 }
 

@@ -13,7 +13,7 @@ export type PeerMember = Pick<EtcdMember, 'name' | 'peerUrls' | 'isLearner'>
  * only there. Returns `undefined` if it does not.
  * Source: etcd 3.4 to 3.7, `membersPath` in etcdserver/api/etcdhttp/peer.go.
  */
-export async function peerMembership(
+export async function readPeerMembership(
   host: RemoteHost,
   layout: EtcdLayout,
 ): Promise<readonly PeerMember[] | undefined> {

@@ -4,11 +4,11 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { withLocalPrograms } from '../../host/files/local-path.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { profileOf } from './certificate-profile.ts'
-import { existingOf } from './certificates.ts'
-import { ownAddresses } from './own-addresses.ts'
+import { findExistingFiles } from './certificates.ts'
+import { readOwnAddresses } from './own-addresses.ts'
 
 /** Certificates of etcd that kubeadm makes. A host that never was a control plane has none. */
 export interface PodCertificates {
@@ -24,7 +24,7 @@ export interface PodCertificates {
  * Returns the certificates that can be made for a host with static pods, or `undefined` if there is nothing to make: the
  * host has them, etcd uses others than kubeadm's, or no member's host has the key of their authority.
  */
-export async function missingCertificates(
+export async function findMissingCertificates(
   cluster: Cluster,
   name: string,
   settings: ReadonlyMap<string, string>,
@@ -34,7 +34,7 @@ export async function missingCertificates(
   const directory = dirname(files[0] ?? '')
   const isOfKubeadm = files.every((file, index) => file === `${directory}/${made[index]}`)
   if (layoutOn(cluster, name).service.manager !== 'static-pod' || !isOfKubeadm) return undefined
-  const there = await existingOf(hostNamed(name), files.map(String))
+  const there = await findExistingFiles(hostNamed(name), files.map(String))
   if (there.size === files.length) return undefined
   for (const signer of Object.values(cluster.members).filter((host) => host !== name)) {
     const signs = await attempt(() => canSign(hostNamed(signer), directory))
@@ -56,14 +56,17 @@ export async function makeCertificates(
 ): Promise<void> {
   const [here, there] = [hostNamed(name), hostNamed(signer)]
   const { address } = layoutOn(cluster, name)
-  const [own] = await ownAddresses(here, address)
+  const [own] = await readOwnAddresses(here, address)
   if (own === undefined)
     throw new ActionError(
       `The IP address of ${name} is unknown: ${address} is none of its own. Correct the address in the inventory.`,
     )
   const node = (await here.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
   const theirs = layoutOn(cluster, signer).address
-  const profile = await profileWords(there, directory, [theirs, ...(await ownAddresses(there, theirs))])
+  const profile = await readProfileWords(there, directory, [
+    theirs,
+    ...(await readOwnAddresses(there, theirs)),
+  ])
   const argv = ['sh', '-c', signScript, 'sign', directory, node, own, address, ...profile]
   const signed = await there.exec({ argv, prints: 'data', privileged: true, timeoutMs: 60_000 })
   if (signed.code !== 0)
@@ -85,14 +88,14 @@ export async function makeCertificates(
  * Returns the last arguments of `signScript`, with which new certificates are like those of a host. They leave out the
  * addresses in `own`. kubeadm's defaults apply where a certificate is missing or damaged.
  */
-export async function profileWords(
+export async function readProfileWords(
   host: RemoteHost,
   directory: string,
   own: readonly string[],
 ): Promise<readonly string[]> {
   const [server, peer] = await Promise.all(
     ['server', 'peer'].map(async (name) => {
-      const certificate = parsed(await textOnHost(host, `${directory}/${name}.crt`))
+      const certificate = parsed(await readTextOnHost(host, `${directory}/${name}.crt`))
       return certificate && profileOf(certificate, own)
     }),
   )
@@ -117,7 +120,7 @@ export async function canSign(host: RemoteHost, directory: string): Promise<bool
 const canSignScript = `${withLocalPrograms}[ -r "$1/ca.key" ] && [ -r "$1/ca.crt" ] && command -v kubeadm >/dev/null`
 
 /**
- * Arguments: directory of the authority, name of the node, its IP address, the address in the inventory, and `profileWords`.
+ * Arguments: directory of the authority, name of the node, its IP address, the address in the inventory, and `readProfileWords`.
  * The default configuration of kubeadm has the format that this version of kubeadm reads.
  * Source: kubeadm, `GetEtcdAltNames` in app/util/pkiutil, and `kubeadm init phase certs --help`.
  */

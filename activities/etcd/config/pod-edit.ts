@@ -12,7 +12,7 @@ import { isBoolean } from '../settings/flag-kinds.ts'
 import { lineStart, newlineOf, nextLine } from '../settings/lines.ts'
 import {
   changed,
-  type Edit,
+  type SettingsEdit,
   flagOf,
   type SettingChanges,
   type SettingsText,
@@ -141,7 +141,7 @@ function scalar(value: string): string {
     : JSON.stringify(value)
 }
 
-const replaced = (node: YamlNode, value: string): Edit => ({ ...placeOf(node), text: scalar(value) })
+const replaced = (node: YamlNode, value: string): SettingsEdit => ({ ...placeOf(node), text: scalar(value) })
 
 /** Converts paths of the host to those in the container. Throws `ActionError` if the pod does not mount one. */
 function inContainer(text: string, changes: SettingChanges): SettingChanges {
@@ -162,7 +162,7 @@ function inContainer(text: string, changes: SettingChanges): SettingChanges {
 }
 
 /** kubeadm expects one URL there. */
-function annotationEdits(text: string): readonly Edit[] {
+function annotationEdits(text: string): readonly SettingsEdit[] {
   const root = rootOf(text)
   const node = childOf(childOf(childOf(root, 'metadata'), 'annotations'), annotation)
   const [url] = podSettings(text).get('advertise-client-urls')?.value.split(',') ?? []
@@ -170,7 +170,7 @@ function annotationEdits(text: string): readonly Edit[] {
 }
 
 /** Lets the probes follow the listener that they ask. */
-function probeEdits(before: string, text: string): readonly Edit[] {
+function probeEdits(before: string, text: string): readonly SettingsEdit[] {
   return probeChanges(etcdIn(text), podSettings(before), podSettings(text)).map(({ node, value }) =>
     typeof value === 'number' ? { ...placeOf(node), text: String(value) } : replaced(node, value),
   )

@@ -4,7 +4,7 @@ import { answerOf } from '../../common/answer-of.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
-import { type ConfigAsked, discovers, noMembers, plannedConfig, plannedSettings } from './config-plan.ts'
+import { type ConfigAsked, discovers, noMembers, planConfig, planSettings } from './config-plan.ts'
 import { keptManifest } from './manifest-place.ts'
 
 interface OnHost {
@@ -59,7 +59,7 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
       initialCluster: ',',
       settings: { ...settings, 'initial-cluster': '' },
     }
-    return answerOf(() => plannedConfig(clusterNamed(context.inventory, cluster), asked, context))
+    return answerOf(() => planConfig(clusterNamed(context.inventory, cluster), asked, context))
   },
 }
 
@@ -78,5 +78,5 @@ export const settingsChangeable: Precondition<OnHost & Pick<ConfigAsked, 'settin
   inputs: ['cluster', 'host', 'settings'],
   establishedBy: makeTheFile,
   check: (asked, context) =>
-    answerOf(() => plannedSettings(clusterNamed(context.inventory, asked.cluster), asked, context)),
+    answerOf(() => planSettings(clusterNamed(context.inventory, asked.cluster), asked, context)),
 }

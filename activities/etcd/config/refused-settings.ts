@@ -1,16 +1,16 @@
 import { ActionError } from '../../common/failure.ts'
-import type { Way } from '../settings/settings-text.ts'
+import type { SettingSource } from '../settings/settings-text.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 
-export interface Setting {
+export interface TriedSetting {
   /** Its name as a flag of etcd, such as `quota-backend-bytes`. */
   readonly flag: string
   readonly value: string
   /** The way in which etcd gets the setting; by default a flag. */
-  readonly way?: Way
+  readonly way?: SettingSource
 }
 
-export interface RefusedSetting extends Setting {
+export interface RefusedSetting extends TriedSetting {
   /** The error message of etcd. */
   readonly why: string
   /** True if etcd starts without the setting: it ignores unknown variables and unknown keys in its file. */
@@ -22,10 +22,10 @@ export interface RefusedSetting extends Setting {
  * checks its flags first and does not start. This does not find invalid modes and missing files.
  * Source: etcd's `embed` and `etcdmain` packages, 3.4 to 3.7, seen by running.
  */
-export async function refusedSettings(
+export async function findRefusedSettings(
   host: RemoteHost,
   program: string,
-  settings: readonly Setting[],
+  settings: readonly TriedSetting[],
 ): Promise<readonly RefusedSetting[]> {
   const asked = settings.filter(({ value }) => !value.includes('\n'))
   const stdin = asked.map(({ flag, value }) => `--${flag}=${value}\n`).join('')

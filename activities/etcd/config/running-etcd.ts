@@ -6,7 +6,7 @@ import { flagOf, type Found } from '../settings/settings-text.ts'
  * Finds the process that has the database in a data directory open, and returns the settings that it was started with.
  * Returns `undefined` if there is none, or if the host has no `/proc`. Reads only variables that belong to etcd.
  */
-export async function runningSettings(
+export async function readRunningSettings(
   host: RemoteHost,
   dataDir: string,
 ): Promise<ReadonlyMap<string, Found> | undefined> {

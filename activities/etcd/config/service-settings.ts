@@ -11,7 +11,10 @@ type Settings = ReadonlyMap<string, Found>
  * Returns the settings that the service manager adds to those in the host's configuration file. They come from the
  * systemd unit with its drop-ins and environment files, or from `run` in a service directory.
  */
-export async function serviceSettings(host: RemoteHost, { service, config }: EtcdLayout): Promise<Settings> {
+export async function readServiceSettings(
+  host: RemoteHost,
+  { service, config }: EtcdLayout,
+): Promise<Settings> {
   if (config.format === 'yaml') return new Map()
   const printed = async (script: string, word: string) => {
     const argv = ['sh', '-c', script, 'sh', word, config.path]
@@ -35,7 +38,7 @@ export async function withServiceTls(
   const has = (prefix: string) => written.has(`${prefix}cert-file`) || written.has(`${prefix}auto-tls`)
   const lacks = (layout.scheme === 'https' && !has('')) || (peersUseTls(layout, written) && !has('peer-'))
   if (!lacks) return written
-  const found = [...(await serviceSettings(host, layout))].filter(
+  const found = [...(await readServiceSettings(host, layout))].filter(
     ([flag, { open }]) => isTlsSetting(flag) && !open,
   )
   return new Map([...valuesOf(new Map(found)), ...written])

@@ -3,8 +3,8 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { runDifferences } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound } from './config-file.ts'
 import { whyLogElsewhere } from './log-place.ts'
-import { tlsPathsOnHost } from './mounts.ts'
-import { runningSettings } from './running-etcd.ts'
+import { findTlsPaths } from './mounts.ts'
+import { readRunningSettings } from './running-etcd.ts'
 import { withServiceTls } from './service-settings.ts'
 import { type Found, valuesOf } from '../settings/settings-text.ts'
 
@@ -16,16 +16,16 @@ export async function readSettings(
   host: RemoteHost,
   layout: EtcdLayout,
 ): Promise<ReadonlyMap<string, string> | undefined> {
-  const settings = await settingsAsWritten(host, layout)
-  return settings && tlsPathsOnHost(host, layout, settings)
+  const settings = await readWrittenSettings(host, layout)
+  return settings && findTlsPaths(host, layout, settings)
 }
 
 /** Reads the settings in a host's file and the TLS settings of its service, with all paths as etcd sees them. */
-export async function settingsAsWritten(
+export async function readWrittenSettings(
   host: RemoteHost,
   layout: EtcdLayout,
 ): Promise<ReadonlyMap<string, string> | undefined> {
-  const found = await readFound(host, layout, () => runningSettings(host, layout.dataDir))
+  const found = await readFound(host, layout, () => readRunningSettings(host, layout.dataDir))
   return found && withServiceTls(host, layout, valuesOf(found))
 }
 
@@ -40,7 +40,7 @@ export interface MemberSettings {
 
 /** A member's settings, read from its file and from the running etcd. */
 export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<MemberSettings> {
-  const running = await runningSettings(host, layout.dataDir)
+  const running = await readRunningSettings(host, layout.dataDir)
   const found = await readFound(host, layout, () => Promise.resolve(running))
   const { format, path } = layout.config
   // The manifest of a static pod is YAML that holds flags.

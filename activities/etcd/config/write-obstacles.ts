@@ -2,7 +2,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readConfig } from './config-file.ts'
-import { textWith } from './config-plan.ts'
+import { editConfigText } from './config-plan.ts'
 import { readMember } from './settings-on-host.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
 import { whyNotInYaml } from '../settings/yaml-places.ts'
@@ -24,6 +24,6 @@ export async function writeObstacles(
     return why ? [`${flag} cannot be set in ${layout.config.path} on ${host.name}: ${why}.`] : []
   })
   if (unread.length > 0) return [...differences, ...unread]
-  const planned = await attempt(() => textWith(host, layout, { text }, changes))
+  const planned = await attempt(() => editConfigText(host, layout, { text }, changes))
   return 'why' in planned ? [...differences, planned.why] : differences
 }

@@ -8,21 +8,19 @@ import { lastRanNote } from '../host/last-ran-here.ts'
 import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
 import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/scripts.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import {
   activationNote,
   activationWords,
   closed,
   copyVerified,
-  dataOn,
-  formerOn,
+  findData,
+  findFormerData,
   freeForCopy,
   freeForFormer,
   movable,
   oneAside,
 } from './preconditions.ts'
-
-export { dataOn }
 
 /** All four actions rename a data directory on a host. */
 const renames = {
@@ -45,14 +43,14 @@ export const setAside = defineAction({
   ...renames,
   preconditions: [movable, closed],
   probe: async (asked, context) => {
-    const { dirs, aside } = await dataOn(asked, context)
+    const { dirs, aside } = await findData(asked, context)
     if (dirs.inPlace && !dirs.inPlace.empty) return undefined
     const path = aside.at(-1)
     if (path !== undefined) return { path }
     return dirs.inPlace ? undefined : { path: '' }
   },
   run: async (asked, context) => {
-    const { host, layout, dataDir } = await dataOn(asked, context)
+    const { host, layout, dataDir } = await findData(asked, context)
     const args = setAsideWords(layout, context.run, lastRanNote(host, dataDir))
     return { path: await runScript(context, host, setAsideScript, args) }
   },
@@ -71,14 +69,14 @@ export const restore = defineAction({
   }),
   preconditions: [oneAside, movable, freeForFormer],
   probe: async (asked, context) => {
-    const { dataDir, dirs, aside } = await formerOn(asked, context)
+    const { dataDir, dirs, aside } = await findFormerData(asked, context)
     if (aside.length > 0 || dirs.inPlace?.unreadable !== undefined) return undefined
     if (asked.path === '') return { path: dirs.inPlace ? dataDir : '' }
     const wasAside = asked.path.startsWith(dataDir) && suffixOf(dataDir, asked.path).startsWith('.quorate-')
     return wasAside && dirs.inPlace?.identity ? { path: dataDir } : undefined
   },
   run: async (asked, context) => {
-    const { host, layout, dataDir, aside } = await formerOn(asked, context)
+    const { host, layout, dataDir, aside } = await findFormerData(asked, context)
     const [path] = aside
     if (path !== undefined)
       await runScript(context, host, putBackScript, moveWords(layout, suffixOf(dataDir, path)))
@@ -106,13 +104,13 @@ export const deactivate = defineAction({
   ...renames,
   preconditions: [movable, closed],
   probe: async (asked, context) => {
-    const { host, dataDir, dirs } = await dataOn(asked, context)
+    const { host, dataDir, dirs } = await findData(asked, context)
     const suffix = stagingSuffix(context.run)
     const copy = dirs.aside.find(({ path }) => suffixOf(dataDir, path) === suffix)
     const untouched = { path: copy?.path ?? '' }
     if (!dirs.inPlace || dirs.inPlace.empty) return untouched
     if (dirs.inPlace.unreadable !== undefined || dirs.inPlace.partial) return undefined
-    if ((await textOnHost(host, activationNote(host, dataDir)))?.trim() === suffix) return undefined
+    if ((await readTextOnHost(host, activationNote(host, dataDir)))?.trim() === suffix) return undefined
     if (await isMadeBy(host, dataDir, context.run)) return undefined
     // Released versions wrote no note. Their restores marked the data, and their activations left no copy with a log.
     return context.quorum === 'lost' || copy?.identity ? untouched : undefined

@@ -3,15 +3,15 @@ import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import {
-  type Manifest,
+  type CopyManifest,
   readManifest,
   requireSource,
   sizeOf,
   UnfitDirectory,
 } from '../../host/copy/copy-manifest.ts'
-import { dataDirectories, isClosed } from '../host/data-directories.ts'
+import { readDataDirectories, isClosed } from '../host/data-directories.ts'
 import { logApart, whyNotAlike } from '../../host/files/names.ts'
-import { stagingOn } from '../../host/files/places.ts'
+import { findStaging } from '../../host/files/places.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { stoppingActions } from './preconditions.ts'
 
@@ -44,7 +44,10 @@ export const sourceClosed: Precondition<Source & { readonly exact: boolean }> = 
   establishedBy: stoppingActions,
   check: async ({ cluster, from, exact }, context) => {
     if (!exact) return yes
-    const answer = isClosed(await dataDirectories(context.host(from), layoutIn(context, cluster, from)), from)
+    const answer = isClosed(
+      await readDataDirectories(context.host(from), layoutIn(context, cluster, from)),
+      from,
+    )
     // A host may have no program that tests a lock. An exact copy ends only when a pass finds no change.
     return answer.is === 'no' ? answer : yes
   },
@@ -77,7 +80,7 @@ export const targetUsable: Precondition<Ends> = {
 async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer> {
   const host = context.host(asked.to)
   const staged = async () => {
-    const { data, log } = await stagingOn(host, layoutIn(context, asked.cluster, asked.to), context.run)
+    const { data, log } = await findStaging(host, layoutIn(context, asked.cluster, asked.to), context.run)
     const paths = log === '' ? [data] : [data, log]
     return Promise.all(paths.map(async (path) => ({ path, bytes: sizeOf(await readManifest(host, path)) })))
   }
@@ -93,13 +96,13 @@ async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer>
 }
 
 /** An unfit source has its own precondition, and an earlier step may yet make it. */
-function noneIfUnfit(error: unknown): readonly Manifest[] {
+function noneIfUnfit(error: unknown): readonly CopyManifest[] {
   if (error instanceof UnfitDirectory) return []
   throw error
 }
 
 /** Lists the data directory, and the log if it is outside. */
-function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<readonly Manifest[]> {
+function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<readonly CopyManifest[]> {
   const layout = layoutIn(context, cluster, from)
   const paths = [layout.dataDir, logApart(layout)].filter((path) => path !== undefined)
   return Promise.all(

@@ -9,7 +9,7 @@ import { copyDirectory } from '../../host/copy/copy.ts'
 import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
 import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
 import { logApart } from '../../host/files/names.ts'
-import { stagingOn } from '../../host/files/places.ts'
+import { findStaging } from '../../host/files/places.ts'
 import { sealedSegments } from '../host/wal-sealed.ts'
 import { logsAlike, sourceClosed, sourceSound, targetUsable } from './copy-preconditions.ts'
 import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
@@ -46,7 +46,7 @@ export const copy = defineAction({
   run: async ({ cluster: name, from, to, exact }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
-    const { data: toPath, log: toLog } = await stagingOn(context.host(to), target, context.run)
+    const { data: toPath, log: toLog } = await findStaging(context.host(to), target, context.run)
     const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
     const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
       copyDirectory({

@@ -2,14 +2,14 @@ import { basename, dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
 import { clientUrl, type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import { etcdctlAccess } from '../backup/etcdctl-access.ts'
+import { prepareEtcdctl } from '../backup/etcdctl-access.ts'
 import { savingFunctions } from '../backup/saving-script.ts'
 import { ActionError } from '../../common/failure.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
-import { isBrokenOff, overBreaks, SshHost } from '../../host/ssh/hosts.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
+import { isBrokenOff, retryOverBreaks, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
@@ -54,7 +54,7 @@ export async function receiveDatabase(
   const received = `${dirname(toPath)}/.${basename(toPath).replace(/^\./, '')}.db`
   const isWhole =
     (await save(member, route, received)) ||
-    (await overBreaks(signal, () => receive(member.endpoint, to, received, signal)))
+    (await retryOverBreaks(signal, () => receive(member.endpoint, to, received, signal)))
   return isWhole ? () => place(route, received, snapshots) : undefined
 }
 
@@ -67,7 +67,7 @@ async function save(
   const address = layout.clientAddress ?? layout.address
   // On another machine, that address would lead to another etcd.
   if (isLoopback(address) && from.address !== to.address) return false
-  const access = await etcdctlAccess(from, cluster, layout).catch(() => undefined)
+  const access = await prepareEtcdctl(from, cluster, layout).catch(() => undefined)
   if (!access) return false
   const words = [binDir, clientUrl(layout), address, String(layout.clientPort), file, ...access.flags]
   const saved = to.exec({
@@ -119,7 +119,10 @@ async function place({ to, ...route }: Route, received: string, snapshots: strin
  * the entries since its last raft snapshot for that, and the database must be newer than that snapshot.
  */
 export async function hasDatabase(route: Route): Promise<boolean> {
-  const [noted, snapshots] = await Promise.all([textOnHost(route.to, noteOf(route)), raftSnapshots(route)])
+  const [noted, snapshots] = await Promise.all([
+    readTextOnHost(route.to, noteOf(route)),
+    raftSnapshots(route),
+  ])
   return noted !== undefined && noted.trim() === snapshots
 }
 

@@ -2,8 +2,8 @@ import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
-import { type DataDirectories, dataDirectories, isClosed } from '../host/data-directories.ts'
+import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
+import { type DataDirectories, readDataDirectories, isClosed } from '../host/data-directories.ts'
 import { asidePrefix, moveWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
 import { freeScript, movableScript, verifiedScript } from '../host/scripts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
@@ -32,7 +32,7 @@ export const movable: Precondition<OnHost> = {
     'The data directory and a log outside of it can be read, have no mount point within them, and the place of their copies is writable.',
   inputs,
   check: async (asked, context) => {
-    const { host, layout, dirs } = await dataOn(asked, context)
+    const { host, layout, dirs } = await findData(asked, context)
     if (dirs.inPlace?.unreadable !== undefined) return unknown(dirs.inPlace.unreadable)
     return askScript(host, movableScript, moveWords(layout, ''))
   },
@@ -44,11 +44,11 @@ export const closed: Precondition<OnHost> = {
   inputs,
   establishedBy: stoppingActions,
   check: async (asked, context) => {
-    const { host, layout, dirs } = await dataOn(asked, context)
+    const { host, layout, dirs } = await findData(asked, context)
     const answer = isClosed(dirs, asked.host)
     if (answer.is !== 'unknown') return answer
     // The host has no program that tests a lock.
-    const facts = await serviceFacts(host, layout, dirs)
+    const facts = await readServiceFacts(host, layout, dirs)
     return facts.service === 'stopped' && whyNotStopped(facts) === '' ? yes : answer
   },
 }
@@ -79,7 +79,7 @@ export const freeForFormer: Precondition<Former> = {
   ...freeForCopy,
   inputs: [...inputs, 'path'],
   check: async (asked, context) => {
-    const { host, layout, dataDir, aside } = await formerOn(asked, context)
+    const { host, layout, dataDir, aside } = await findFormerData(asked, context)
     const [path] = aside
     return path === undefined ? yes : askScript(host, freeScript, moveWords(layout, suffixOf(dataDir, path)))
   },
@@ -90,7 +90,7 @@ export const oneAside: Precondition<Former> = {
   requires: 'The named directory was set aside, or this run has set at most one aside on the host.',
   inputs: [...inputs, 'path'],
   check: async (asked, context) => {
-    const { aside, dirs } = await formerOn(asked, context)
+    const { aside, dirs } = await findFormerData(asked, context)
     if (aside.length > 1) return no(severalAside(asked.host, aside))
     if (aside.length === 1 || asked.path === '') return yes
     const known = dirs.aside.map(({ path }) => path).join(', ') || 'none'
@@ -98,9 +98,9 @@ export const oneAside: Precondition<Former> = {
   },
 }
 
-/** Like `dataOn`, with the directories that `dir.restore` may put back as `aside`. */
-export async function formerOn(asked: Former, context: ActionContext) {
-  const found = await dataOn(asked, context)
+/** Like `findData`, with the directories that `dir.restore` may put back as `aside`. */
+export async function findFormerData(asked: Former, context: ActionContext) {
+  const found = await findData(asked, context)
   if (asked.path === '') return found
   return { ...found, aside: found.dirs.aside.map(({ path }) => path).filter((path) => path === asked.path) }
 }
@@ -109,11 +109,11 @@ export const severalAside = (host: string, aside: readonly string[]): string =>
   `This run has set several directories aside on ${host}: ${aside.join(', ')}. Name the right one as the path of dir.restore.`
 
 /** Returns the data directories on a host. `aside` are the paths that this run has set aside. */
-export async function dataOn({ cluster, host: name }: OnHost, context: ActionContext) {
+export async function findData({ cluster, host: name }: OnHost, context: ActionContext) {
   const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
   const { dataDir } = layout
   const host = context.host(name)
-  const dirs: DataDirectories = await dataDirectories(host, layout)
+  const dirs: DataDirectories = await readDataDirectories(host, layout)
   const prefix = asidePrefix(context.run)
   const aside = dirs.aside
     .map(({ path }) => path)

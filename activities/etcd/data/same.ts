@@ -4,7 +4,7 @@ import { ActionError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { dataOn, severalAside } from './preconditions.ts'
+import { findData, severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
 import { type DataPlace, logApart, logOf } from '../../host/files/names.ts'
 import { digestsScript } from '../host/scripts.ts'
@@ -30,7 +30,7 @@ export const same = defineAction({
   timeoutMs: 30 * 60_000,
   run: async ({ cluster, from, to }, context) => {
     const target = layoutOn(clusterNamed(context.inventory, cluster), to)
-    const { host, layout, dataDir, dirs, aside } = await dataOn({ cluster, host: from }, context)
+    const { host, layout, dataDir, dirs, aside } = await findData({ cluster, host: from }, context)
     const [path, second] = aside
     if (path === undefined)
       throw new ActionError(`This run has set no directory aside beside ${dataDir} on ${from}.`)

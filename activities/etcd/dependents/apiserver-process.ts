@@ -15,7 +15,7 @@ export interface ApiServer {
 }
 
 /** Finds the running API servers on a host, including those in containers. */
-export async function apiServersOn(host: RemoteHost): Promise<readonly ApiServer[]> {
+export async function findApiServers(host: RemoteHost): Promise<readonly ApiServer[]> {
   const { code, stdout, stderr } = await host.exec({
     reads: true,
     argv: ['sh', '-c', script],

@@ -4,7 +4,7 @@ import type { EditedText } from './edited-text.ts'
 import { readHostFile, replaceHostFile, type Replacement } from './host-file.ts'
 import type { ChangeOnHost } from './outcome.ts'
 
-export interface Edit extends Omit<Replacement, 'text' | 'former'> {
+export interface FileEdit extends Omit<Replacement, 'text' | 'former'> {
   /** Returns the new text. Gets "" for a missing file. */
   readonly edit: (text: string) => EditedText
   /** Creates a missing file. Without this, a missing file is an error. */
@@ -15,7 +15,7 @@ export interface Edit extends Omit<Replacement, 'text' | 'former'> {
  * Edits a file on a host and has its reader load it. Does nothing if the file is already right and loaded. Throws
  * `ActionError` if the file cannot be edited, and the errors of `replaceHostFile`.
  */
-export async function editHostFile(context: ActionContext, asked: Edit): Promise<ChangeOnHost> {
+export async function editHostFile(context: ActionContext, asked: FileEdit): Promise<ChangeOnHost> {
   const { host, path, create = false } = asked
   const { text, unloaded } = await readHostFile(context.host(host), asked)
   if (text === undefined && !create) throw new ActionError(missingFile(host, path))

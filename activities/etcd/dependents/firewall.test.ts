@@ -7,7 +7,10 @@ import { firewallPorts } from './firewall.ts'
 test('a former host whose rules cannot be replaced may still let clients through', async () => {
   const firewall = { path: '/etc/nftables.d/etcd.nft', reload: ['true'], clients: [] }
   const demo = {
-    ...{ name: 'demo', members: {}, spares: ['h1'], after: { ...noAfterSteps, firewall } },
+    name: 'demo',
+    members: {},
+    spares: ['h1'],
+    after: { ...noAfterSteps, firewall },
     etcd: { h1: { address: '10.0.0.1', clientPort: 2379, peerPort: 2380 } },
   }
   const host = {
@@ -17,7 +20,10 @@ test('a former host whose rules cannot be replaced may still let clients through
     },
   }
   const context = {
-    ...{ inventory: { clusters: { demo } }, run: { key: 'run' }, step: 'rules', host: () => host },
+    inventory: { clusters: { demo } },
+    run: { key: 'run' },
+    step: 'rules',
+    host: () => host,
     signal: new AbortController().signal,
   } as unknown as ActionContext
   const action = firewallPorts.prepare({ cluster: 'demo', planned: true })

@@ -8,7 +8,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { editHostFile } from './edit.ts'
 import { readHostFile } from './host-file.ts'
-import { reachedMembers } from './members.ts'
+import { readMembers } from './members.ts'
 import { noRules, portRules } from './nftables.ts'
 import {
   afterChange,
@@ -19,8 +19,8 @@ import {
   outcome,
 } from './outcome.ts'
 import { oneCluster } from './preconditions.ts'
-import { sourcesOf } from './sources.ts'
-import { addressesSeenFrom } from '../../host/inspect/resolve.ts'
+import { readSources } from './sources.ts'
+import { resolveOnHost } from '../../host/inspect/resolve.ts'
 
 export const firewallPorts = defineAction({
   name: 'firewall.ports',
@@ -43,7 +43,7 @@ export const firewallPorts = defineAction({
     if (firewall === undefined) return notConfigured
     const seats = asked.planned ? plannedSeats(cluster) : await seatsNow(cluster, context)
     const peers = [...seats.peers, ...asked.also].filter((peer) => !isLoopback(peer))
-    const sources = await sourcesOf(cluster, peers, context)
+    const sources = await readSources(cluster, peers, context)
     const job: Job = { cluster, firewall, context, ...seats, peers: [...peers, ...sources] }
     const done = await forEachOf(seats.hosts, (host) => ruleHost(job, host, true))
     const others = Object.keys(cluster.etcd).filter((host) => !seats.hosts.includes(host))
@@ -70,7 +70,7 @@ function plannedSeats(cluster: Cluster): Seats {
 }
 
 async function seatsNow(cluster: Cluster, context: ActionContext): Promise<Seats> {
-  const members = await reachedMembers(cluster, context)
+  const members = await readMembers(cluster, context)
   const strangers = members.filter(({ host }) => host === undefined).flatMap((member) => member.peerAddresses)
   return {
     hosts: members.flatMap(({ host }) => (host === undefined ? [] : [host])),
@@ -87,7 +87,7 @@ async function ruleHost(job: Job, host: string, serves: boolean): Promise<Change
   const { cluster, firewall, context } = job
   const { path, reload, clients } = firewall
   const layout = layoutOn(cluster, host)
-  const peers = await addressesSeenFrom(context.host(host), job.peers)
+  const peers = await resolveOnHost(context.host(host), job.peers)
   const text = portRules({
     cluster: cluster.name,
     serves,

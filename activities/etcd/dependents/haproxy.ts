@@ -3,7 +3,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { editHostFile } from './edit.ts'
 import { checkInPlaceOf } from './haproxy-check.ts'
 import { withServers } from './haproxy-config.ts'
-import { reachedMembers, serving } from './members.ts'
+import { readMembers, serving } from './members.ts'
 import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
 import { fileReplaceable, oneCluster } from './preconditions.ts'
 
@@ -20,7 +20,7 @@ export const haproxyBackends = defineAction({
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     if (cluster.after.haproxy.length === 0) return notConfigured
-    const servers = serving(await reachedMembers(cluster, context)).map((member) => ({
+    const servers = serving(await readMembers(cluster, context)).map((member) => ({
       name: member.name,
       address: member.address,
       port: member.clientPort,

@@ -5,7 +5,7 @@ import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { putFile } from '../../host/files/put-file.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
-import type { Command, RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** A configuration file of another program on a host. */
 export interface FilePlace {
@@ -83,7 +83,7 @@ async function change(
   context: ActionContext,
   host: RemoteHost,
   parts: readonly string[],
-  command: Command,
+  command: RemoteCommand,
 ): Promise<void> {
   const digest = createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12)
   const key = jobKey(context, digest)

@@ -3,7 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { editHostFile } from './edit.ts'
 import { shadowed, withHosts } from './hosts-block.ts'
-import { reachedMembers } from './members.ts'
+import { readMembers } from './members.ts'
 import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
 import { fileReplaceable, oneCluster } from './preconditions.ts'
 
@@ -20,7 +20,7 @@ export const hostsFile = defineAction({
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     if (cluster.after.hostsFile.length === 0) return notConfigured
-    const members = (await reachedMembers(cluster, context)).filter(
+    const members = (await readMembers(cluster, context)).filter(
       ({ name, address }) => name !== '' && isIP(address) !== 0,
     )
     const done = await forEachOf(cluster.after.hostsFile, async ({ host, path }) => {

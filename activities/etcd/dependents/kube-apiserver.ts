@@ -14,10 +14,10 @@ import {
   serversIn,
   unitWithServers,
 } from './apiserver-flags.ts'
-import { apiServersOn, type ApiServer } from './apiserver-process.ts'
+import { findApiServers, type ApiServer } from './apiserver-process.ts'
 import { editHostFile } from './edit.ts'
 import { markLoaded, readHostFile } from './host-file.ts'
-import { reachedMembers, type ReachedMember, serving } from './members.ts'
+import { readMembers, type ReachedMember, serving } from './members.ts'
 import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
 import { oneCluster } from './preconditions.ts'
 
@@ -33,7 +33,7 @@ export const kubeApiserver = defineAction({
     const { found, silent } = await besideStaticPods(cluster, context)
     const files = [...cluster.after.kubeApiserver, ...found]
     if (files.length === 0) return silent.length === 0 ? notConfigured : outcome([...silent])
-    const members = serving(await reachedMembers(cluster, context))
+    const members = serving(await readMembers(cluster, context))
     if (members.length === 0)
       throw new ActionError(`${cluster.name} has no voting member for the API servers.`)
     const done: ChangeOnHost[] = []
@@ -149,7 +149,7 @@ async function hasKubelet(context: ActionContext, host: string): Promise<boolean
 }
 
 async function apiServersAt(context: ActionContext, host: string, port: string | undefined) {
-  const all = await apiServersOn(context.host(host))
+  const all = await findApiServers(context.host(host))
   return all.filter((server) => port === undefined || server.port === port)
 }
 

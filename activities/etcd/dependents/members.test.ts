@@ -3,7 +3,7 @@ import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/invent
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
-import { ofThisCluster, reached, reachedMembers, serving } from './members.ts'
+import { ofThisCluster, reached, readMembers, serving } from './members.ts'
 
 const layout = (address: string): EtcdLayout => ({
   scheme: 'https',
@@ -72,7 +72,7 @@ test('an election that ends between two tries does not hide the members', async 
   }
   const etcd = { hosts: ['h1', 'h2', 'h3'], endpoint: () => ({ members }) } as unknown as EtcdCluster
   const context = { cluster: () => etcd, signal: new AbortController().signal }
-  expect(await reachedMembers(cluster, context)).toMatchObject([{ name: 'etcd-1', host: 'h1' }])
+  expect(await readMembers(cluster, context)).toMatchObject([{ name: 'etcd-1', host: 'h1' }])
 })
 
 test('only answers from this cluster count', () => {

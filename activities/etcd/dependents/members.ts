@@ -3,7 +3,7 @@ import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { everyMembership, hostOfPeer, quorumMembership } from '../client/membership.ts'
+import { readEveryMembership, hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 
 /** A present member and the addresses by which others reach it. */
 export interface ReachedMember {
@@ -25,14 +25,14 @@ export interface ReachedMember {
  * because members may have moved since the inventory was written. Throws `EtcdError` without a quorum, and `RefusedError`
  * if the answers come from another cluster.
  */
-export async function reachedMembers(
+export async function readMembers(
   cluster: Cluster,
   { cluster: etcdOf, signal }: Pick<ActionContext, 'cluster' | 'signal'>,
 ): Promise<readonly ReachedMember[]> {
   const etcd = etcdOf(cluster.name)
-  const answers = await everyMembership(etcd, etcd.hosts, { signal })
+  const answers = await readEveryMembership(etcd, etcd.hosts, { signal })
   // Without an answer, the second call throws the reason, or succeeds because an election has ended.
-  const known = answers.length > 0 ? answers : [await quorumMembership(etcd, etcd.hosts, { signal })]
+  const known = answers.length > 0 ? answers : [await readQuorumMembership(etcd, etcd.hosts, { signal })]
   return ofThisCluster(cluster, known)
     .members.map((member) => reached(cluster, member))
     .toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))

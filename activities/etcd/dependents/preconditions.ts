@@ -4,7 +4,7 @@ import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { everyMembership } from '../client/membership.ts'
+import { readEveryMembership } from '../client/membership.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { missingFile } from './edit.ts'
 import { readHostFile } from './host-file.ts'
@@ -22,7 +22,7 @@ export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precond
     const cluster = clusterNamed(context.inventory, name)
     if (!isConfigured(cluster)) return yes
     const etcd = context.cluster(name)
-    const answers = await everyMembership(etcd, etcd.hosts, { signal: context.signal })
+    const answers = await readEveryMembership(etcd, etcd.hosts, { signal: context.signal })
     try {
       if (answers.length > 0) ofThisCluster(cluster, answers)
       return yes

@@ -2,7 +2,7 @@ import { isMap, isScalar, isSeq, parseDocument, type YAMLMap, type YAMLSeq } fro
 import { comparable } from '../../../dsl/util/address.ts'
 import { type EditedText, notEdited } from './edited-text.ts'
 
-interface Asked {
+interface TargetsRequest {
   readonly cluster: string
   /** Each is `ADDRESS:PORT`. */
   readonly targets: readonly string[]
@@ -16,7 +16,7 @@ interface Asked {
  * other groups do not change. Pure and idempotent.
  * Source: Prometheus' configuration reference, `file_sd_config`.
  */
-export function withTargets(text: string, format: 'json' | 'yaml', asked: Asked): EditedText {
+export function withTargets(text: string, format: 'json' | 'yaml', asked: TargetsRequest): EditedText {
   if (text.trim() === '') return { ok: true, text: wholeFile(format, asked) }
   const document = parseDocument(text, format === 'json' ? { schema: 'json' } : {})
   const [broken] = document.errors
@@ -29,7 +29,7 @@ export function withTargets(text: string, format: 'json' | 'yaml', asked: Asked)
   return { ok: true, text: list === undefined ? withGroup(text, groups, asked) : inPlace(text, list, asked) }
 }
 
-function wholeFile(format: 'json' | 'yaml', { cluster, targets }: Asked): string {
+function wholeFile(format: 'json' | 'yaml', { cluster, targets }: TargetsRequest): string {
   const group = { targets, labels: { [label]: cluster } }
   if (format === 'json') return `${JSON.stringify([group], null, 2)}\n`
   return `- targets: ${flowList(targets)}\n  labels: { ${label}: ${JSON.stringify(cluster)} }\n`
@@ -38,7 +38,7 @@ function wholeFile(format: 'json' | 'yaml', { cluster, targets }: Asked): string
 const label = 'etcd_cluster'
 
 /** Finds the list of targets in the cluster's group. */
-function groupOf(groups: YAMLSeq, { cluster, targets, formerTargets }: Asked): YAMLSeq | undefined {
+function groupOf(groups: YAMLSeq, { cluster, targets, formerTargets }: TargetsRequest): YAMLSeq | undefined {
   const maps = groups.items.filter(isMap)
   const known = new Set([...targets, ...formerTargets])
   const labelled = maps.find((group) => group.getIn(['labels', label]) === cluster)
@@ -59,7 +59,7 @@ function targetsOf(group: YAMLMap): readonly string[] {
 }
 
 /** Replaces the targets in a list. Remaining targets keep their order. */
-function inPlace(text: string, list: YAMLSeq, { targets }: Asked): string {
+function inPlace(text: string, list: YAMLSeq, { targets }: TargetsRequest): string {
   const present = list.items.flatMap((item) => (isScalar(item) ? [String(item.value)] : []))
   const kept = present.filter((target) => targets.includes(target))
   const wanted = [...kept, ...targets.filter((target) => !kept.includes(target))]
@@ -70,7 +70,7 @@ function inPlace(text: string, list: YAMLSeq, { targets }: Asked): string {
   return text.slice(0, start) + wanted.map((target) => `- '${target}'\n`).join(indent) + text.slice(end)
 }
 
-function withGroup(text: string, groups: YAMLSeq, { cluster, targets }: Asked): string {
+function withGroup(text: string, groups: YAMLSeq, { cluster, targets }: TargetsRequest): string {
   const group = `{ "targets": ${flowList(targets)}, "labels": { "${label}": ${JSON.stringify(cluster)} } }`
   if (!groups.range) return text
   const [start, end] = groups.range

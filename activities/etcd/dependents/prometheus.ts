@@ -2,7 +2,7 @@ import { bracketed } from '../../../dsl/util/address.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { editHostFile } from './edit.ts'
-import { reachedMembers } from './members.ts'
+import { readMembers } from './members.ts'
 import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
 import { fileReplaceable, oneCluster } from './preconditions.ts'
 import { withTargets } from './prometheus-targets.ts'
@@ -20,7 +20,7 @@ export const prometheusTargets = defineAction({
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     if (cluster.after.prometheus.length === 0) return notConfigured
-    const members = (await reachedMembers(cluster, context)).filter(({ name }) => name !== '')
+    const members = (await readMembers(cluster, context)).filter(({ name }) => name !== '')
     const done = await forEachOf(cluster.after.prometheus, async ({ host, path, port }) => {
       const at = (place: { readonly address: string; readonly clientPort: number }) =>
         `${bracketed(place.address)}:${port ?? place.clientPort}`

@@ -2,20 +2,20 @@ import { isLoopback } from '../../../dsl/util/address.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ifAsked } from '../inspect/reached-by.ts'
-import { addressesSeenFrom } from '../../host/inspect/resolve.ts'
+import { resolveOnHost } from '../../host/inspect/resolve.ts'
 
 /**
  * Returns the addresses from which the hosts of a cluster connect to its peers. A host with several addresses may use
  * another one than that by which the others reach it. Leaves out hosts that do not answer.
  */
-export async function sourcesOf(
+export async function readSources(
   { etcd }: Cluster,
   peers: readonly string[],
   context: ActionContext,
 ): Promise<readonly string[]> {
   const ask = async (name: string) => {
     const host = context.host(name)
-    const argv = ['sh', '-c', script, 'sh', ...(await addressesSeenFrom(host, peers))]
+    const argv = ['sh', '-c', script, 'sh', ...(await resolveOnHost(host, peers))]
     return sourcesIn((await host.exec({ reads: true, argv })).stdout)
   }
   const seen = await Promise.all(Object.keys(etcd).map((name) => ifAsked(context, name, () => ask(name))))

@@ -1,9 +1,9 @@
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
-import { hostnameOf, type Seat, type SeenCluster } from './clusters.ts'
+import { hostnameOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
 import type { Told } from './told.ts'
 
 /** Returns the settings of etcd on the host of a member: its URLs as the members tell them, and what the host told. */
-export function layoutOfSeat({ member, etcd }: Seat, { certain }: SeenCluster): readonly Told[] {
+export function layoutOfSeat({ member, etcd }: DiscoveredMember, { certain }: SeenCluster): readonly Told[] {
   const from = certain ? 'the members' : 'initial-cluster'
   const peerUrl = peerUrlOf(member) ?? ''
   const client = clientUrlOf(member.clientUrls, hostnameOf(peerUrl))
@@ -24,7 +24,7 @@ export function layoutOfSeat({ member, etcd }: Seat, { certain }: SeenCluster): 
 }
 
 /** Of several peer URLs the inventory names one: preferably one at whose address clients are served too. */
-function peerUrlOf({ peerUrls, clientUrls }: Seat['member']): string | undefined {
+function peerUrlOf({ peerUrls, clientUrls }: DiscoveredMember['member']): string | undefined {
   const reachable = peerUrls.filter((url) => !isLoopback(hostnameOf(url)))
   const served = new Set(clientUrls.map(hostnameOf))
   return reachable.find((url) => served.has(hostnameOf(url))) ?? reachable[0] ?? peerUrls[0]

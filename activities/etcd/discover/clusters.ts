@@ -16,7 +16,7 @@ export interface AskedHost {
 }
 
 /** A member with the host and the etcd that belong to it, as far as they were found. */
-export interface Seat {
+export interface DiscoveredMember {
   readonly member: FoundMember
   readonly host?: AskedHost
   readonly etcd?: EtcdOnHost
@@ -25,7 +25,7 @@ export interface Seat {
 }
 
 export interface SeenCluster {
-  readonly seats: readonly Seat[]
+  readonly seats: readonly DiscoveredMember[]
   /** False if no member told the membership, so that it comes from `initial-cluster`. */
   readonly certain: boolean
 }
@@ -76,7 +76,7 @@ export function hostnameOf(url: string): string {
   return URL.canParse(url) ? normalAddress(new URL(url).hostname) : ''
 }
 
-function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMember): Seat {
+function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMember): DiscoveredMember {
   const possible = member.peerUrls.some((url) => isLoopback(hostnameOf(url))) ? [teller] : hosts
   const all = possible.flatMap((host) => host.etcds.map((etcd) => ({ host, etcd })))
   const known = all.filter(({ etcd: { settings } }) =>

@@ -10,10 +10,10 @@ export interface ConfigText {
   readonly text: string
 }
 
-export type Settings = ReadonlyMap<string, Found>
+export type FoundSettings = ReadonlyMap<string, Found>
 
 /** Returns the settings in a text, or `undefined` if it does not start etcd or cannot be read. */
-export function attemptSettings(format: ConfigText['format'], text: string): Settings | undefined {
+export function attemptSettings(format: ConfigText['format'], text: string): FoundSettings | undefined {
   try {
     return format === 'manifest' ? podSettings(text) : settingsFound(format, text)
   } catch (error) {
@@ -24,8 +24,14 @@ export function attemptSettings(format: ConfigText['format'], text: string): Set
 
 /** Settings that differ from member to member. Runbooks change them, so the inventory names the file that has them. */
 const ofMember = [
-  ...['name', 'data-dir', 'advertise-client-urls', 'initial-advertise-peer-urls', 'listen-client-urls'],
-  ...['listen-peer-urls', 'initial-cluster', 'config-file'],
+  'name',
+  'data-dir',
+  'advertise-client-urls',
+  'initial-advertise-peer-urls',
+  'listen-client-urls',
+  'listen-peer-urls',
+  'initial-cluster',
+  'config-file',
 ]
 
 /** Returns the text that sets most of what belongs to one member. A file of variables wins over an equal unit. */

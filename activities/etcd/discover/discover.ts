@@ -7,7 +7,7 @@ import { type Discovery, discoveryOf } from './discovery.ts'
 import { logIn, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
 import type { Silent } from './remarks.ts'
-import { type GivenSsh, parseTarget, type Way, wayTo } from './ssh-target.ts'
+import { type GivenSsh, parseTarget, type SshRoute, findSshRoute } from './ssh-target.ts'
 
 export interface DiscoverOptions {
   /** Hosts as a person names them: `[USER@]ADDRESS[:PORT]`, or a host of the inventory. */
@@ -95,23 +95,23 @@ async function wayOf(
   { inventory, ssh }: DiscoverOptions,
   text: string,
   user: string | undefined,
-): Promise<Way> {
+): Promise<SshRoute> {
   const own = Object.hasOwn(inventory.hosts, text) ? inventory.hosts[text] : undefined
   if (own) return knownWay(inventory, own)
   const target = parseTarget(text)
-  const way = await wayTo({ ...target, ...(user !== undefined && { user }) }, ssh)
+  const way = await findSshRoute({ ...target, ...(user !== undefined && { user }) }, ssh)
   const known = knownHost(inventory, [target.address, way.host.address], way.host.ssh.port)
   return known && target.user === undefined ? knownWay(inventory, known) : withVia(inventory, way)
 }
 
-const knownWay = ({ hosts }: DiscoverOptions['inventory'], host: Host): Way => ({
+const knownWay = ({ hosts }: DiscoverOptions['inventory'], host: Host): SshRoute => ({
   host,
   identities: [host.ssh.identity],
   via: hosts,
 })
 
 /** The hosts of the inventory may be on the way to others, by `defaults.ssh.via`. */
-const withVia = ({ hosts }: DiscoverOptions['inventory'], way: Way): Way => ({
+const withVia = ({ hosts }: DiscoverOptions['inventory'], way: SshRoute): SshRoute => ({
   ...way,
   via: { ...hosts, ...way.via },
 })
@@ -119,7 +119,7 @@ const withVia = ({ hosts }: DiscoverOptions['inventory'], way: Way): Way => ({
 async function askAll(
   asking: Asking,
   hosts: NamedHost[],
-  ways: readonly Way[],
+  ways: readonly SshRoute[],
   named: boolean,
 ): Promise<void> {
   const answers = await Promise.all(
@@ -170,7 +170,7 @@ function nameOf(
 }
 
 /** Returns the ways to hosts of members that have not been asked. They are reached like the host that named them. */
-function othersOf({ inventory, silent }: Asking, hosts: readonly NamedHost[]): readonly Way[] {
+function othersOf({ inventory, silent }: Asking, hosts: readonly NamedHost[]): readonly SshRoute[] {
   const tried = new Set(silent.map(({ host }) => host.address))
   const [model] = hosts
   if (model === undefined || hosts.length + silent.length >= mostHosts) return []

@@ -7,7 +7,7 @@ import type { Values } from '../../../dsl/util/json.ts'
 import { blockYaml } from '../../../dsl/yaml/write-yaml.ts'
 import { discoveryOf } from './discovery.ts'
 import { etcdsOn } from './etcd-on-host.ts'
-import { hostLook, type Part } from './host-look.ts'
+import { hostLook, type OutputPart } from './host-look.ts'
 import { type FoundMember, membershipIn } from './membership.ts'
 
 type Answers = Parameters<typeof discoveryOf>[0]
@@ -15,7 +15,10 @@ type Answered = Answers['hosts'][number]
 
 const ssh = { port: 22, user: 'ops', identity: '/home/a/.ssh/key', knownHosts: '/home/a/known', sudo: true }
 const hostAt = (number: number) => ({
-  ...{ name: `h${number}`, address: `10.0.0.${number}`, workDir: '/var/lib/quorate', ssh },
+  name: `h${number}`,
+  address: `10.0.0.${number}`,
+  workDir: '/var/lib/quorate',
+  ssh,
 })
 
 const member = (number: number): FoundMember => ({
@@ -28,7 +31,7 @@ const member = (number: number): FoundMember => ({
 interface Sample {
   readonly runs?: boolean
   readonly members?: readonly FoundMember[]
-  readonly parts?: readonly Part[]
+  readonly parts?: readonly OutputPart[]
 }
 
 /** A host whose etcd has its settings as flags of etcd.service. */
@@ -36,7 +39,7 @@ function answered(number: number, { runs = true, members, parts = [] }: Sample =
   const host = hostAt(number)
   const peer = `https://${host.address}:2380`
   const flags = `--name=m${number} --data-dir=/data --initial-advertise-peer-urls=${peer} --initial-cluster=m${number}=${peer}`
-  const running: readonly Part[] = [
+  const running: readonly OutputPart[] = [
     ['process', '7 etcd', 'directory=/\ngroup=0::/system.slice/etcd.service\n'],
     ['words', '7', `/usr/bin/etcd\n${flags.replaceAll(' ', '\n')}\n`],
   ]
@@ -153,7 +156,7 @@ test('members on one machine get a host each, and a second discovery changes not
     peerUrls: [`http://127.0.0.1:${number}2380`],
     clientUrls: [`http://127.0.0.1:${number}2379`],
   }))
-  const parts = members.flatMap(({ name, peerUrls }, at): readonly Part[] => {
+  const parts = members.flatMap(({ name, peerUrls }, at): readonly OutputPart[] => {
     const flags = [`--name=${name}`, `--data-dir=/${name}`, `--initial-advertise-peer-urls=${peerUrls[0]}`]
     return [
       ['unit', `${name}.service`, `FragmentPath=/${name}.service\n`],
@@ -190,7 +193,9 @@ test('a member whose host does not answer is in the inventory, with the settings
 test('what is not enough for an inventory has a reason', () => {
   expect(found([answered(1, { members: [member(1)] })]).obstacle).toBe('')
   expect(found([answered(1, { runs: false })]).obstacle).toMatch(/^No etcd was found/)
-  const hidden: readonly Part[] = [['process', '7 etcd', 'directory=\ngroup=0::/system.slice/etcd.service\n']]
+  const hidden: readonly OutputPart[] = [
+    ['process', '7 etcd', 'directory=\ngroup=0::/system.slice/etcd.service\n'],
+  ]
   expect(found([answered(1, { runs: false, parts: hidden })]).obstacle).toMatch(/may not look at etcd on h1/)
 })
 

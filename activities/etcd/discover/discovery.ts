@@ -1,7 +1,7 @@
 import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
-import { type AskedHost, byName, clustersOf, type Seat, type SeenCluster } from './clusters.ts'
+import { type AskedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
 import { addressOf, drawCluster, managersOf, type ToldValue } from './draw-cluster.ts'
 import { hostNames } from './host-entries.ts'
 import { clusterNames, freeName } from './names.ts'
@@ -85,7 +85,7 @@ type Entry = readonly [name: string, host: Host]
 function absentHosts(
   { hosts, silent, inventory }: Answers,
   clusters: readonly SeenCluster[],
-): ReadonlyMap<Seat, Entry> {
+): ReadonlyMap<DiscoveredMember, Entry> {
   const taken = new Set(hosts.map(({ name }) => name))
   const seats = clusters.flatMap((cluster) => cluster.seats).filter(({ host }) => host === undefined)
   return new Map(
@@ -104,7 +104,7 @@ function absentHosts(
 function hostEntries(
   { hosts, silent, shown }: Answers,
   absent: readonly Entry[],
-  entries: ReadonlyMap<Seat, string>,
+  entries: ReadonlyMap<DiscoveredMember, string>,
 ): FoundInventory['hosts'] {
   const reached = [...hosts.map(({ host, session: { via } }) => ({ host, via })), ...silent]
   const used = new Set(reached.map(({ host }) => host.ssh.via))

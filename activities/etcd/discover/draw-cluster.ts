@@ -8,7 +8,7 @@ import {
   dataOwner,
   hostnameOf,
   isUsed,
-  type Seat,
+  type DiscoveredMember,
   type SeenCluster,
 } from './clusters.ts'
 import { systemsAround } from './systems.ts'
@@ -22,9 +22,9 @@ export interface ToldValue extends Told {
 interface Around {
   readonly hosts: readonly (AskedHost & { readonly named: boolean })[]
   /** The hosts of members that did not answer, with their names in the inventory. */
-  readonly absent: ReadonlyMap<Seat, readonly [name: string, host: Host]>
+  readonly absent: ReadonlyMap<DiscoveredMember, readonly [name: string, host: Host]>
   /** The names of the hosts of members that answered. */
-  readonly entries: ReadonlyMap<Seat, string>
+  readonly entries: ReadonlyMap<DiscoveredMember, string>
   /** False if there are other clusters to which a free host could belong. */
   readonly takesSpares: boolean
   /** Hosts for which the inventory says already how they run etcd. */
@@ -36,7 +36,7 @@ export function drawCluster(
   cluster: SeenCluster,
   { hosts, absent, entries, takesSpares, described }: Around,
 ): { readonly found: FoundCluster; readonly values: readonly ToldValue[] } {
-  const hostOf = (seat: Seat) => entries.get(seat) ?? absent.get(seat)?.[0]
+  const hostOf = (seat: DiscoveredMember) => entries.get(seat) ?? absent.get(seat)?.[0]
   const seats = cluster.seats.flatMap((seat) => {
     const on = hostOf(seat)
     return on === undefined || seat.member.name === '' ? [] : [{ seat, on }]
@@ -68,7 +68,7 @@ export function drawCluster(
   }
 }
 
-export const addressOf = ({ member }: Seat): string => hostnameOf(member.peerUrls[0] ?? '')
+export const addressOf = ({ member }: DiscoveredMember): string => hostnameOf(member.peerUrls[0] ?? '')
 
 /** True if no etcd runs on a host and none has left data there. */
 const isFree = (host: AskedHost): boolean => !host.etcds.some((etcd) => isUsed(host, etcd))

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type EtcdOnHost, etcdsOn } from './etcd-on-host.ts'
-import { hostLook, type Part } from './host-look.ts'
+import { hostLook, type OutputPart } from './host-look.ts'
 import { rancherEtcds } from './rancher.ts'
 
 const url = 'https://10.0.0.1:2379'
@@ -16,7 +16,14 @@ interface Runs {
   readonly group?: string
 }
 
-function process({ pid = '7', name = 'etcd', words, variables = [], facts = '', group = '' }: Runs): Part[] {
+function process({
+  pid = '7',
+  name = 'etcd',
+  words,
+  variables = [],
+  facts = '',
+  group = '',
+}: Runs): OutputPart[] {
   return [
     ['process', `${pid} ${name}`, `directory=/srv\n${facts}\ngroup=0::${group}\n`],
     ['words', pid, `${words.join('\n')}\n`],
@@ -24,7 +31,7 @@ function process({ pid = '7', name = 'etcd', words, variables = [], facts = '', 
   ]
 }
 
-function unit(name: string, text: string, { environment = '', dropIn = '' } = {}): Part[] {
+function unit(name: string, text: string, { environment = '', dropIn = '' } = {}): OutputPart[] {
   const path = `/usr/lib/systemd/system/${name}`
   const more = `/etc/systemd/system/${name}.d/ours.conf`
   const shown = [
@@ -40,7 +47,7 @@ function unit(name: string, text: string, { environment = '', dropIn = '' } = {}
   ]
 }
 
-const part = (kind: string, subject: string, text = ''): Part => [kind, subject, text]
+const part = (kind: string, subject: string, text = ''): OutputPart => [kind, subject, text]
 const group = '/system.slice/etcd.service'
 const service = (start: string) => `[Service]\nType=notify\n${start}\n`
 const member = [`--name=m1`, `--advertise-client-urls=${url}`, `--initial-advertise-peer-urls=${peer}`]
@@ -63,7 +70,7 @@ spec:
 const systemd = { manager: 'systemd', unit: 'etcd.service' }
 
 interface Form {
-  readonly parts: readonly Part[]
+  readonly parts: readonly OutputPart[]
   readonly layout: object
   /** A part of each remark. */
   readonly remarks?: readonly RegExp[]
@@ -386,7 +393,7 @@ test.each(Object.entries(forms))('%s', (_what, { parts, layout, remarks = [], ru
   )
 })
 
-test.each<[string, readonly Part[]]>([
+test.each<[string, readonly OutputPart[]]>([
   ['a proxy', process({ words: ['/usr/bin/etcd', 'gateway', 'start'] })],
   [
     'a unit that makes backups',

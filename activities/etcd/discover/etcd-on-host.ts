@@ -2,7 +2,7 @@ import { posix } from 'node:path'
 import { movedPath } from '../config/mounts.ts'
 import { isTlsPath } from '../config/model-settings.ts'
 import { startedWith } from '../config/running-etcd.ts'
-import { attemptSettings, type ConfigText, mainText, type Settings } from './config-texts.ts'
+import { attemptSettings, type ConfigText, mainText, type FoundSettings } from './config-texts.ts'
 import { type EtcdStart, etcdStarts } from './etcd-starts.ts'
 import type { HostLook, Process } from './host-look.ts'
 import type { Remark, Told } from './told.ts'
@@ -89,13 +89,13 @@ function etcdFrom(look: HostLook, start: EtcdStart, process: Process | undefined
 const isPath = (flag: string): boolean => flag === 'data-dir' || flag === 'wal-dir' || isTlsPath(flag)
 
 /** Returns what the process was started with. Without one, that is what its container would be started with. */
-function startedBy({ started }: EtcdStart, process: Process | undefined): Settings {
+function startedBy({ started }: EtcdStart, process: Process | undefined): FoundSettings {
   const from = process ?? started
   return from ? startedWith(from.words.slice(1), from.variables) : new Map()
 }
 
 /** Returns the settings in texts, without values that only the host knows. */
-function writtenIn(texts: readonly ConfigText[]): Settings {
+function writtenIn(texts: readonly ConfigText[]): FoundSettings {
   const all = texts.flatMap(({ format, text }) => [...(attemptSettings(format, text) ?? [])])
   // A flag wins over a variable, wherever each of them is written.
   const ranked = all.toSorted(

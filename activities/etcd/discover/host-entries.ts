@@ -1,5 +1,5 @@
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
-import type { Seat, SeenCluster } from './clusters.ts'
+import type { DiscoveredMember, SeenCluster } from './clusters.ts'
 import { freeName } from './names.ts'
 
 /**
@@ -10,12 +10,12 @@ export function hostNames(
   clusters: readonly SeenCluster[],
   inventory: Pick<Inventory, 'hosts' | 'clusters'>,
   used: Iterable<string>,
-): ReadonlyMap<Seat, string> {
+): ReadonlyMap<DiscoveredMember, string> {
   const taken = new Set([...used, ...Object.keys(inventory.hosts)])
-  const names = new Map<Seat, string>()
+  const names = new Map<DiscoveredMember, string>()
   for (const { seats } of clusters) {
     const here = new Set<string>()
-    const give = (seat: Seat, name: string | undefined): void => {
+    const give = (seat: DiscoveredMember, name: string | undefined): void => {
       if (name === undefined || here.has(name) || names.has(seat)) return
       names.set(seat, name)
       here.add(name)
@@ -33,7 +33,7 @@ export function hostNames(
 /** Returns the host that the inventory has for a member, if that is the machine on which it was found. */
 function knownEntry(
   { hosts, clusters }: Pick<Inventory, 'hosts' | 'clusters'>,
-  { member, host }: Seat,
+  { member, host }: DiscoveredMember,
 ): string | undefined {
   const found = host && Object.hasOwn(hosts, host.name) ? hosts[host.name] : undefined
   if (host === undefined || found === undefined) return undefined

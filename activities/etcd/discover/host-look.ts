@@ -65,9 +65,9 @@ export interface Container {
 }
 
 /** A part of a script's output: its kind, the rest of its first line, and its text. */
-export type Part = readonly [kind: string, subject: string, text: string]
+export type OutputPart = readonly [kind: string, subject: string, text: string]
 
-export function partsOf(output: string): readonly Part[] {
+export function partsOf(output: string): readonly OutputPart[] {
   return output
     .split('\n\u0001')
     .slice(1)
@@ -79,7 +79,7 @@ export function partsOf(output: string): readonly Part[] {
 }
 
 /** Arranges the parts of one or more answers of a host. */
-export function hostLook(parts: readonly Part[]): HostLook {
+export function hostLook(parts: readonly OutputPart[]): HostLook {
   const ofKind = (kind: string) => parts.filter(([each]) => each === kind)
   const texts = (kind: string) => new Map(ofKind(kind).map(([, path, text]) => [path, text] as const))
   const lines = (kind: string) => ofKind(kind).flatMap(([, , text]) => linesOf(text))

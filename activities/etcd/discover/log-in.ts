@@ -5,13 +5,13 @@ import { createHosts } from '../../host/ssh/hosts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { partsOf, valuesIn } from './host-look.ts'
 import { loginScript } from './look-script.ts'
-import type { Way } from './ssh-target.ts'
+import type { SshRoute } from './ssh-target.ts'
 
 /** A host that this machine has logged in to. */
 export interface LoggedIn {
   /** With the key and the rights that work there. */
   readonly host: Host
-  readonly via: Way['via']
+  readonly via: SshRoute['via']
   /** The host's own name, without its domain. */
   readonly ownName: string
   /** Runs a script that only reads, as root if the user may. Returns its output. */
@@ -23,7 +23,7 @@ export interface LoggedIn {
 export type Trust = (unknown: UnknownHostKeyError) => Promise<boolean>
 
 /** Logs in to a host with the first key that it accepts. Throws the errors of `RemoteHost.exec`. */
-export async function logIn(way: Way, trust: Trust): Promise<LoggedIn> {
+export async function logIn(way: SshRoute, trust: Trust): Promise<LoggedIn> {
   const identities = way.identities.length === 0 ? [way.host.ssh.identity] : way.identities
   let refusal: unknown
   for (const identity of identities) {
@@ -46,7 +46,7 @@ function isWrongKey(error: unknown): boolean {
   return isRefused || /is not a usable private key/.test(error.message)
 }
 
-async function logInAs(host: Host, via: Way['via'], trust: Trust): Promise<LoggedIn> {
+async function logInAs(host: Host, via: SshRoute['via'], trust: Trust): Promise<LoggedIn> {
   const hosts = createHosts({ file: '', hosts: { ...via, [host.name]: host }, clusters: {} })
   try {
     const remote = hosts.host(host.name)

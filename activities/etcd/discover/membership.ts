@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
-import { type Part, partsOf } from './host-look.ts'
+import { type OutputPart, partsOf } from './host-look.ts'
 
 export interface FoundMember {
   /** "" for a member that was added and never started. */
@@ -52,10 +52,13 @@ const json = z.array(
 )
 
 /** Source: etcd 3.4 to 3.7, `makeMemberListTable` in etcdctl, and the JSON names of `membership.Member`. */
-function membersOf([kind, , text]: Part): readonly FoundMember[] | undefined {
+function membersOf([kind, , text]: OutputPart): readonly FoundMember[] | undefined {
   if (kind === 'json')
     return json.safeParse(jsonIn(text)).data?.map(({ name, peerURLs, clientURLs, isLearner }) => ({
-      ...{ name, peerUrls: peerURLs, clientUrls: clientURLs ?? [], learner: isLearner },
+      name,
+      peerUrls: peerURLs,
+      clientUrls: clientURLs ?? [],
+      learner: isLearner,
     }))
   if (kind !== 'lines') return undefined
   return text.split('\n').flatMap((line) => {

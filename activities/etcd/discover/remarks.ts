@@ -53,7 +53,7 @@ export function silentRemarks(silent: readonly Silent[], members: ReadonlySet<Ho
   }))
 }
 
-interface Asked {
+interface DiscoveredFacts {
   readonly hosts: readonly (AskedHost & { readonly named: boolean })[]
   readonly clusters: readonly SeenCluster[]
   /** Spares on which nothing starts etcd. */
@@ -61,7 +61,7 @@ interface Asked {
 }
 
 /** Returns remarks about the hosts that answered. */
-export function hostRemarks({ hosts, clusters, bare }: Asked): readonly Remark[] {
+export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonly Remark[] {
   const seated = new Set(clusters.flatMap(({ seats }) => seats.map(({ etcd }) => etcd)))
   return hosts.flatMap((host) => {
     const used = host.etcds.filter((etcd) => seated.has(etcd) || isUsed(host, etcd))

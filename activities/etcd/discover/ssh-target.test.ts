@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { parseTarget, wayTo } from './ssh-target.ts'
+import { parseTarget, findSshRoute } from './ssh-target.ts'
 
 test.each([
   ['10.0.0.1', { address: '10.0.0.1' }],
@@ -19,10 +19,13 @@ test.each([
 
 test('what a person has given wins over the configuration of SSH', async () => {
   const given = { user: 'ops', port: 2222, identity: '/srv/key', knownHosts: '/srv/known' }
-  const { host, identities } = await wayTo({ address: '127.0.0.1' }, given)
+  const { host, identities } = await findSshRoute({ address: '127.0.0.1' }, given)
   expect(host).toMatchObject({ address: '127.0.0.1', ssh: { ...given, sudo: false } })
   expect(identities).toEqual(['/srv/key'])
-  expect((await wayTo({ address: '127.0.0.1', user: 'root', port: 22 }, given)).host.ssh).toMatchObject({
-    ...{ user: 'root', port: 22 },
+  expect(
+    (await findSshRoute({ address: '127.0.0.1', user: 'root', port: 22 }, given)).host.ssh,
+  ).toMatchObject({
+    user: 'root',
+    port: 22,
   })
 })

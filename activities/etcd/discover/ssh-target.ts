@@ -33,7 +33,7 @@ export function parseTarget(text: string): Target {
 export type GivenSsh = Partial<SshSettings>
 
 /** How to reach a host: its settings with each key to try, and the hosts on the way there. */
-export interface Way {
+export interface SshRoute {
   readonly host: Host
   readonly identities: readonly string[]
   /** Hosts to connect through, by name. */
@@ -44,11 +44,11 @@ export interface Way {
  * Finds out how this machine reaches a host. What a person has given wins, then OpenSSH's own configuration, which
  * `ssh -G` prints without connecting. Source: ssh(1), ssh_config(5).
  */
-export async function wayTo(target: Target, given: GivenSsh): Promise<Way> {
+export async function findSshRoute(target: Target, given: GivenSsh): Promise<SshRoute> {
   const config = await sshConfig(target, given)
   const jumps = (config('proxyjump')[0] ?? 'none') === 'none' ? [] : (config('proxyjump')[0] ?? '').split(',')
   const last = given.via === undefined ? jumps.at(-1) : undefined
-  const before = last === undefined ? undefined : await wayTo(parseTarget(last), withoutUser(given))
+  const before = last === undefined ? undefined : await findSshRoute(parseTarget(last), withoutUser(given))
   const identities = given.identity === undefined ? keysIn(config('identityfile')) : [given.identity]
   const [, knownHosts = '~/.ssh/known_hosts'] = /^(\S+)/.exec(config('userknownhostsfile')[0] ?? '') ?? []
   const address = bareAddress(config('hostname')[0] ?? target.address)
@@ -86,14 +86,16 @@ const keysIn = (paths: readonly string[]): readonly string[] =>
 async function sshConfig({ address, user, port }: Target, given: GivenSsh) {
   const login = user ?? given.user
   const argv = [
-    ...['ssh', '-G'],
+    'ssh',
+    '-G',
     ...(login === undefined ? [] : ['-l', login]),
     ...(port === undefined ? [] : ['-p', String(port)]),
     address,
   ]
   const program = { argv, directory: homedir(), reads: true }
   const { code, stdout } = await runProgram(program, AbortSignal.timeout(10_000)).catch(() => ({
-    ...{ code: 1, stdout: '' },
+    code: 1,
+    stdout: '',
   }))
   const lines = code === 0 ? stdout.split('\n') : []
   return (key: string): readonly string[] =>

@@ -1,4 +1,4 @@
-import type { ActionContext, Disruption, Pause, Removal, Taking } from '../../engine/action/action.ts'
+import type { ActionContext, Disruption, Pause, Removal, DataCopy } from '../../engine/action/action.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import { checkTwice } from '../../custom/check-twice.ts'
@@ -16,7 +16,7 @@ import {
   isLeftOut,
   isOwnStray,
   memberOn,
-  occupantOf,
+  findOccupant,
   whyForeign,
   whyShared,
 } from './occupant.ts'
@@ -42,7 +42,7 @@ async function guardStop(
   { cluster: name, host, alone }: Disruption,
 ): Promise<readonly Refusal[]> {
   const cluster = clusterNamed(context.inventory, name)
-  const occupant = await occupantOf(context, name, host)
+  const occupant = await findOccupant(context, name, host)
   if (occupant.stopped) return []
   const shared = whyShared(context.inventory, cluster, host)
   if (shared !== undefined)
@@ -205,7 +205,10 @@ function refusalsOfData({ seen, held }: DataSeen, member: string | undefined): r
 }
 
 /** Checks that wrong data is not copied to a backup or to a new member. */
-export function guardTaking(context: ActionContext, { cluster, by }: Taking): Promise<readonly Refusal[]> {
+export function guardDataCopy(
+  context: ActionContext,
+  { cluster, by }: DataCopy,
+): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
     const { seen, held } = await inspectWithData(context, cluster, ['NOSPACE'])
     if (seen.clusterId === '' && seen.members.some(({ reachable }) => reachable))

@@ -80,8 +80,10 @@ const members = async (etcd: EtcdProcesses, by = 'a') => (await seen(etcd).endpo
 /** Starts an added member with an empty directory and the initial cluster from the answer. */
 function join(etcd: EtcdProcesses, name: string, added: Readonly<Record<string, unknown>>): void {
   etcd.start(name, [
-    ...['--initial-cluster', String(added['initialCluster'])],
-    ...['--initial-cluster-state', 'existing'],
+    '--initial-cluster',
+    String(added['initialCluster']),
+    '--initial-cluster-state',
+    'existing',
   ])
 }
 

@@ -36,7 +36,7 @@ export function voicesBut(context: ActionContext, name: string, member: string):
  * Reads the membership through the quorum. Waits for an election to end. Throws the `EtcdError` of a member if none
  * answers.
  */
-export async function membershipNow(voices: Voices): Promise<Membership> {
+export async function readMembershipNow(voices: Voices): Promise<Membership> {
   const endMs = Date.now() + electionMs
   for (;;) {
     const answers = await askAll(voices)
@@ -76,7 +76,7 @@ function bestReason(answers: readonly PromiseSettledResult<unknown>[]): unknown 
 }
 
 /** Returns the client of the leader, or else of any member that sees one. Some changes are only safe on the leader. */
-export async function leadingEndpoint({ cluster, context, hosts }: Voices): Promise<EtcdEndpoint> {
+export async function findLeaderEndpoint({ cluster, context, hosts }: Voices): Promise<EtcdEndpoint> {
   const etcd = context.cluster(cluster.name)
   const { signal } = context
   const statuses = await Promise.allSettled(
@@ -101,7 +101,7 @@ export async function leadingEndpoint({ cluster, context, hosts }: Voices): Prom
     : bestReason(statuses)
 }
 
-export interface Change<Done> {
+export interface MembershipChange<Done> {
   /** The name of the change for messages: `the removal of etcd-2`. */
   readonly what: string
   readonly voices: Voices
@@ -117,7 +117,7 @@ export interface Change<Done> {
  * the change is not sent again, and the membership is read after two election timeouts. Throws `UnknownOutcomeError` if
  * it does not show the change.
  */
-export async function changeMembership<Done>(change: Change<Done>): Promise<Done> {
+export async function changeMembership<Done>(change: MembershipChange<Done>): Promise<Done> {
   const endMs = Date.now() + waitOutMs
   for (;;) {
     const outcome = await sendOnce(change)
@@ -159,7 +159,7 @@ const meansDone: ReadonlySet<string> = new Set([
   'notALearner',
 ])
 
-async function sendOnce<Done>({ send, voices }: Change<Done>): Promise<EtcdError | undefined> {
+async function sendOnce<Done>({ send, voices }: MembershipChange<Done>): Promise<EtcdError | undefined> {
   try {
     await send({ signal: voices.context.signal })
     return undefined
@@ -169,7 +169,7 @@ async function sendOnce<Done>({ send, voices }: Change<Done>): Promise<EtcdError
   }
 }
 
-async function settle<Done>(change: Change<Done>, cause: EtcdError): Promise<Done> {
+async function settle<Done>(change: MembershipChange<Done>, cause: EtcdError): Promise<Done> {
   await sleep(settleMs, undefined, { signal: change.voices.context.signal })
   return seen(change, () => {
     const text = `The outcome of ${change.what} is unknown, and etcd may still carry it out: ${cause.message} Check the members, then retry. A retry does not repeat a change that has been made.`
@@ -178,9 +178,9 @@ async function settle<Done>(change: Change<Done>, cause: EtcdError): Promise<Don
 }
 
 /** Waits until the membership shows the change. */
-function seen<Done>({ found, voices }: Change<Done>, overdue: () => Error): Promise<Done> {
+function seen<Done>({ found, voices }: MembershipChange<Done>, overdue: () => Error): Promise<Done> {
   const look = async () => {
-    const membership = await ifAnswered(membershipNow(voices))
+    const membership = await ifAnswered(readMembershipNow(voices))
     return membership && found(membership)
   }
   return until(look, { timeoutMs: afterDoneMs, signal: voices.context.signal, overdue })

@@ -1,10 +1,10 @@
 import type { Cluster, EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { serviceState } from '../managers/manager.ts'
+import { readServiceState } from '../managers/manager.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
@@ -23,14 +23,14 @@ export interface Occupant {
   readonly data?: Identity
 }
 
-export async function occupantOf(context: ActionContext, name: string, host: string): Promise<Occupant> {
+export async function findOccupant(context: ActionContext, name: string, host: string): Promise<Occupant> {
   const layout = layoutOn(clusterNamed(context.inventory, name), host)
   const remote = context.host(host)
   const endpoint = context.cluster(name).endpoint(host)
   const options = { signal: context.signal }
   const [state, { inPlace }, answer, membership] = await Promise.all([
-    serviceState(remote, layout),
-    dataDirectories(remote, layout),
+    readServiceState(remote, layout),
+    readDataDirectories(remote, layout),
     endpoint.status(options).catch((error: unknown) => {
       if (error instanceof EtcdError) return error
       throw error

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
 import { quorumOf } from '../inspect/assess.ts'
-import { type Seat, standingOf, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
+import { type CountedMember, standingOf, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
 
 /** `v` is a healthy voter, `d` a dead one (or one that never started), `l` a learner, `x` a dead learner. */
-function seats(kinds: string): readonly Seat[] {
+function seats(kinds: string): readonly CountedMember[] {
   return kinds.split('').map((kind, index) => ({
     id: String(index),
     votes: kind === 'v' || kind === 'd',

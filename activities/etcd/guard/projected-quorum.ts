@@ -3,7 +3,7 @@ import type { MemberView } from '../inspect/inspection.ts'
 import { hasFix } from '../client/versions.ts'
 
 /** A member as the quorum counts it. */
-export interface Seat {
+export interface CountedMember {
   readonly id: string
   readonly votes: boolean
   /** False for a member that is down, lags behind or never started. */
@@ -13,7 +13,7 @@ export interface Seat {
 }
 
 /** Returns the seats of all members in the membership. */
-export function quorumSeats(members: readonly MemberView[]): readonly Seat[] {
+export function quorumSeats(members: readonly MemberView[]): readonly CountedMember[] {
   return members
     .filter(({ id }) => id !== '')
     .map(({ id, isLearner, healthy, serves }) => ({
@@ -38,7 +38,7 @@ export interface Standing {
  * Counts the voters. A change of the membership is safe if the other living voters are a quorum of the new membership
  * even if the changed member is dead. Kubernetes' Cluster API has the same rule for control planes.
  */
-export function standingOf(seats: readonly Seat[]): Standing {
+export function standingOf(seats: readonly CountedMember[]): Standing {
   const voting = seats.filter(({ votes }) => votes)
   const alive = voting.filter((seat) => seat.alive).length
   const quorum = quorumOf(voting.length)
@@ -49,7 +49,11 @@ export function standingOf(seats: readonly Seat[]): Standing {
  * Returns the reason why a member must not be removed now, or `undefined` if it may. If it is a voter that may serve,
  * `margin` of the remaining voters must be able to fail. etcd itself would allow a cluster of two to lose one member.
  */
-export function whyNotRemove(seats: readonly Seat[], id: string, margin: number): string | undefined {
+export function whyNotRemove(
+  seats: readonly CountedMember[],
+  id: string,
+  margin: number,
+): string | undefined {
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat) return undefined
   const before = standingOf(seats)
@@ -62,7 +66,7 @@ export function whyNotRemove(seats: readonly Seat[], id: string, margin: number)
   return `${standingText(left)} would be left, which ${tolerance(left)}. Add a member first, or accept a margin of ${left.margin}.`
 }
 
-function whyNoQuorum(seats: readonly Seat[]): string {
+function whyNoQuorum(seats: readonly CountedMember[]): string {
   const standing = standingOf(seats)
   const doubtful = seats.filter(({ votes, mayServe }) => votes && mayServe).length
   return standing.margin + doubtful < 0
@@ -79,7 +83,11 @@ function whyNoQuorum(seats: readonly Seat[]): string {
  * when it applies the change (`ValidateConfigurationChange`). A member with a smaller limit silently keeps the old
  * membership. Quorate cannot check this first, because etcd does not report the setting.
  */
-export function whyNotAdd(seats: readonly Seat[], learner: boolean, version = ''): string | undefined {
+export function whyNotAdd(
+  seats: readonly CountedMember[],
+  learner: boolean,
+  version = '',
+): string | undefined {
   const before = standingOf(seats)
   if (before.margin < 0) return whyNoQuorum(seats)
   const down = whyNotBesideDown(before, version)
@@ -105,7 +113,7 @@ function whyNotBesideDown({ alive, voters }: Standing, version: string): string 
 const firstBesideDown = ['3.5.30', '3.6.11']
 
 /** Returns the reason why a learner must not be promoted now, or `undefined` if it may. */
-export function whyNotPromote(seats: readonly Seat[], id: string): string | undefined {
+export function whyNotPromote(seats: readonly CountedMember[], id: string): string | undefined {
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat || seat.votes) return undefined
   const before = standingOf(seats)

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import type { MemberStatus } from '../client/answers.ts'
+import type { EndpointStatus } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { SeatFacts } from '../client/sweep.ts'
-import type { Finding } from '../inspect/silent-member.ts'
+import type { SilenceFinding } from '../inspect/silent-member.ts'
 import { judgeQuorum, mayHaveStaleLeader, whyQuorumLives, whyTurnedAway } from './quorum-lost.ts'
 
 const silent = (member: string): SeatFacts => ({
@@ -19,7 +19,7 @@ const answering = (member: string, leader: string): SeatFacts => ({
   status: status(member, leader),
 })
 
-function status(memberId: string, leader: string): MemberStatus {
+function status(memberId: string, leader: string): EndpointStatus {
   return {
     clusterId: 'c',
     memberId,
@@ -74,7 +74,13 @@ test.each<[string, string, number | undefined, boolean]>([
 
 /** The members that a row does not list answer, and have no leader. */
 test.each<
-  [silent: readonly Finding['state'][], voters: number, lost: string, recoverable: boolean, unread: boolean]
+  [
+    silent: readonly SilenceFinding['state'][],
+    voters: number,
+    lost: string,
+    recoverable: boolean,
+    unread: boolean,
+  ]
 >([
   [[], 3, 'yes', true, false],
   [['down', 'down'], 3, 'yes', true, false],

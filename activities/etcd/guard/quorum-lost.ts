@@ -9,9 +9,9 @@ import { layoutOn } from '../client/look-up.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { type SeatFacts, sweep } from '../client/sweep.ts'
-import { peerMembership } from '../config/peer-membership.ts'
+import { readPeerMembership } from '../config/peer-membership.ts'
 import { isRejection, quorumOf } from '../inspect/serving.ts'
-import { examineSilent, type Finding } from '../inspect/silent-member.ts'
+import { examineSilent, type SilenceFinding } from '../inspect/silent-member.ts'
 
 /** Whether a cluster has lost its quorum. */
 export interface QuorumVerdict {
@@ -167,12 +167,12 @@ async function examineSeats(
 
 async function votersOfPeers(context: ActionContext, cluster: Cluster, hosts: readonly string[]) {
   const all = await Promise.all(
-    hosts.map((host) => peerMembership(context.host(host), layoutOn(cluster, host))),
+    hosts.map((host) => readPeerMembership(context.host(host), layoutOn(cluster, host))),
   )
   return all.find((members) => members !== undefined)?.filter(({ isLearner }) => !isLearner) ?? []
 }
 
-export interface HostFinding extends Finding {
+export interface HostFinding extends SilenceFinding {
   readonly host: string
 }
 
@@ -188,7 +188,7 @@ export function judgeQuorum(
   unlisted: readonly string[] = [],
 ): Omit<QuorumVerdict, 'waiting'> {
   const quorum = quorumOf(voters)
-  const that = (...states: readonly Finding['state'][]) =>
+  const that = (...states: readonly SilenceFinding['state'][]) =>
     findings.filter(({ state }) => states.includes(state))
   const open = that('alive', 'unread', 'unseen')
   const facts = {
@@ -196,7 +196,7 @@ export function judgeQuorum(
     unseen: open.map(({ host }) => host),
     majorityRunsUnread: that('alive', 'unread', 'stalled').length >= quorum,
   }
-  const whys = (some: readonly Finding[]): string =>
+  const whys = (some: readonly SilenceFinding[]): string =>
     [
       ...some.map(({ why }) => why),
       ...unlisted.map((name) => `${name} is a voter on a host that the inventory lacks. Add it there.`),

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { dataDirectories } from './data-directories.ts'
+import { readDataDirectories } from './data-directories.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-data-'))
 const dataDir = join(root, 'data')
@@ -31,7 +31,7 @@ describe.each(['flock', 'perl', 'python3'].filter(pathOf))('on a host that locks
       code: 0,
     }),
   } as unknown as RemoteHost
-  const isOpen = async () => (await dataDirectories(host, { dataDir })).inPlace?.open
+  const isOpen = async () => (await readDataDirectories(host, { dataDir })).inPlace?.open
 
   test('looks at the same time do not take each other for etcd', async () => {
     expect(new Set(await Promise.all(Array.from({ length: 8 }, isOpen)))).toEqual(new Set(['no']))

@@ -41,7 +41,7 @@ export interface DataDirectories {
 }
 
 /** Finds etcd's data directory on a host, and the directories that Quorate keeps beside or inside it. */
-export async function dataDirectories(host: RemoteHost, place: DataPlace): Promise<DataDirectories> {
+export async function readDataDirectories(host: RemoteHost, place: DataPlace): Promise<DataDirectories> {
   const { dataDir } = place
   const exited = await host.exec({
     reads: true,

@@ -20,7 +20,7 @@ export interface HostFacts {
   readonly workDir: 'writable' | 'readOnly'
 }
 
-export async function hostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayout): Promise<HostFacts> {
+export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayout): Promise<HostFacts> {
   const argv = ['sh', '-c', factsScript, 'sh', dataDir, binDir, host.workDir]
   const exited = await host.exec({ reads: true, argv, privileged: true })
   const lines = exited.stdout.split('\n')
@@ -49,7 +49,7 @@ export async function hostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayou
 }
 
 /** Returns the size on disk of the data in a directory, in bytes. */
-export async function diskUsage(host: RemoteHost, path: string): Promise<number> {
+export async function readDiskUsage(host: RemoteHost, path: string): Promise<number> {
   const exited = await host.exec({
     reads: true,
     argv: ['sh', '-c', `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`, 'sh', path],
@@ -70,7 +70,7 @@ export interface ClockOffset {
 }
 
 /** Compares a host's clock with the worker's. Returns the most exact of three measurements. */
-export async function clockOffset(host: RemoteHost): Promise<ClockOffset> {
+export async function measureClockOffset(host: RemoteHost): Promise<ClockOffset> {
   const offsets = [await measureClock(host), await measureClock(host), await measureClock(host)]
   return offsets.reduce((best, offset) => (offset.withinMs < best.withinMs ? offset : best))
 }

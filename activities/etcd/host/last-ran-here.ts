@@ -2,9 +2,9 @@ import { z } from 'zod'
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { compareLogEnds, dataDirectories, logEnd } from './data-directories.ts'
+import { compareLogEnds, readDataDirectories, logEnd } from './data-directories.ts'
 import { newestSegment } from './scripts.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type DataPlace, logOf } from '../../host/files/names.ts'
 import type { Identity } from './wal-head.ts'
 
@@ -46,15 +46,15 @@ note_stop() {
 `
 
 /** Returns true if the run stopped the member on this host and its data has not changed since. */
-export async function lastRanHere(
+export async function checkLastRanHere(
   host: RemoteHost,
   place: DataPlace,
   run: Pick<RunIdentity, 'key'>,
 ): Promise<boolean> {
-  const text = await textOnHost(host, lastRanNote(host, place.dataDir))
+  const text = await readTextOnHost(host, lastRanNote(host, place.dataDir))
   const noted = noteFormat.safeParse(jsonIn(text ?? '')).data
   if (noted?.run !== run.key) return false
-  const { inPlace } = await dataDirectories(host, place)
+  const { inPlace } = await readDataDirectories(host, place)
   if (!inPlace?.identity || inPlace.open !== 'no') return false
   const { memberId, clusterId } = inPlace.identity
   if (memberId !== noted.memberId || clusterId !== noted.clusterId) return false

@@ -8,7 +8,7 @@ import { containerScript } from './container.ts'
  * Returns the USER:GROUP that etcd runs as on a host, and that must therefore own its data; "" if nothing tells it.
  * The inventory and the service manager come before the data, which a restore by hand may have left to root.
  */
-export async function ownerOnHost(host: RemoteHost, layout: EtcdLayout): Promise<string> {
+export async function readOwner(host: RemoteHost, layout: EtcdLayout): Promise<string> {
   const { dataDir, owner, service } = layout
   if (owner !== undefined) return owner
   const [ask, word] = ownerByManager(service)

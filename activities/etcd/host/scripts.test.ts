@@ -11,11 +11,11 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, test } from '@jest/globals'
-import { diskUsage } from './facts.ts'
+import { readDiskUsage } from './facts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { dataDirectories, hasData } from './data-directories.ts'
+import { readDataDirectories, hasData } from './data-directories.ts'
 import { moveWords, setAsideWords, suffixOf } from '../../host/files/names.ts'
-import { canCreateLog, scratchOn, stagingOn } from '../../host/files/places.ts'
+import { canCreateLog, findScratch, findStaging } from '../../host/files/places.ts'
 import {
   activateScript,
   deactivateScript,
@@ -103,12 +103,12 @@ describe.each<[Kind, Kind | undefined]>([
       fill('old', place.dataDir, place.walDir)
       const ended = perform(setAsideScript, setAsideWords(place, run, ''), crashAt)
       if (how === 'continued' && !ended) perform(setAsideScript, setAsideWords(place, run, ''))
-      const found = await dataDirectories(host, place)
+      const found = await readDataDirectories(host, place)
       if (how === 'continued') expect([hasData(found, 'h1').is, found.aside.length]).toEqual(['no', 1])
       for (const { path } of found.aside)
         perform(putBackScript, moveWords(place, suffixOf(place.dataDir, path)))
       expect(textsIn(place.dataDir, place.walDir)).toEqual(new Set(['old']))
-      expect(await dataDirectories(host, place)).toEqual({
+      expect(await readDataDirectories(host, place)).toEqual({
         inPlace: { path: place.dataDir, log: expect.any(String), open: 'no', empty: false },
         aside: [],
       })
@@ -119,18 +119,18 @@ describe.each<[Kind, Kind | undefined]>([
   test.each(['continued', 'taken back'])('an activation is %s after a crash', (how) =>
     atEachRename(async (crashAt) => {
       const { place, note } = makePlace(data, log)
-      const staging = await stagingOn(host, place, run)
+      const staging = await findStaging(host, place, run)
       fill('new', staging.data, staging.log || undefined)
       const words = moveWords(place, '.quorate-run', note)
       const ended = perform(activateScript, words, crashAt)
       if (how === 'continued') {
         perform(activateScript, words)
         expect(textsIn(place.dataDir, place.walDir)).toEqual(new Set(['new']))
-        expect((await dataDirectories(host, place)).aside).toEqual([])
+        expect((await readDataDirectories(host, place)).aside).toEqual([])
       }
       perform(deactivateScript, words)
       expect(textsIn(staging.data, staging.log || undefined)).toEqual(new Set(['new']))
-      expect(hasData(await dataDirectories(host, place), 'h1').is).toBe('no')
+      expect(hasData(await readDataDirectories(host, place), 'h1').is).toBe('no')
       return ended
     }),
   )
@@ -141,13 +141,13 @@ test('a copy that a released version made beside a link is put in place', async 
   fill('new', `${place.dataDir}.quorate-run`)
   perform(activateScript, moveWords(place, '.quorate-run', note))
   expect(textsIn(`${place.dataDir}-target`)).toEqual(new Set(['new']))
-  expect((await dataDirectories(host, place)).aside).toEqual([])
+  expect((await readDataDirectories(host, place)).aside).toEqual([])
 })
 
 test('a copy never replaces data', async () => {
   const { place, note } = makePlace('disk')
   fill('old', place.dataDir)
-  fill('new', (await stagingOn(host, place, run)).data)
+  fill('new', (await findStaging(host, place, run)).data)
   expect(() => perform(activateScript, moveWords(place, '.quorate-run', note))).toThrow(/is not empty/)
   perform(deactivateScript, moveWords(place, '.quorate-run', note))
   expect(textsIn(place.dataDir)).toEqual(new Set(['old']))
@@ -156,9 +156,9 @@ test('a copy never replaces data', async () => {
 test('copies and lost+found in a data directory are no data, and a temporary directory is no copy', async () => {
   const { place } = makePlace('disk')
   fill('x'.repeat(100_000), join(place.dataDir, '.quorate-old-20250101T000000Z'))
-  fill('x', await scratchOn(host, place, 'try', run))
-  const found = await dataDirectories(host, place)
-  expect([hasData(found, 'h1').is, found.aside.length, await diskUsage(host, place.dataDir)]).toEqual([
+  fill('x', await findScratch(host, place, 'try', run))
+  const found = await readDataDirectories(host, place)
+  expect([hasData(found, 'h1').is, found.aside.length, await readDiskUsage(host, place.dataDir)]).toEqual([
     'no',
     1,
     0,
@@ -170,7 +170,7 @@ test('copies and lost+found in a data directory are no data, and a temporary dir
 test('it is unknown whether a link to nothing has data', async () => {
   const { place } = makePlace('link')
   rmSync(`${place.dataDir}-target`, { recursive: true })
-  expect(hasData(await dataDirectories(host, place), 'h1')).toEqual({
+  expect(hasData(await readDataDirectories(host, place), 'h1')).toEqual({
     is: 'unknown',
     why: expect.stringContaining('Check that its disk is mounted'),
   })

@@ -15,7 +15,7 @@ export interface WalEnd {
 }
 
 /** Reads the end of the log in a directory. Throws `ActionError` if there is no log. */
-export async function walEnd(host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> {
+export async function readWalEnd(host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> {
   const { code, stdout } = await host.exec({
     reads: true,
     argv: ['sh', '-c', newestScript, 'sh', log],

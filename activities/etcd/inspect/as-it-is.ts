@@ -6,7 +6,7 @@ import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
-import { freshHashes, recentHashes } from './recent-hashes.ts'
+import { readFreshHashes, readRecentHashes } from './recent-hashes.ts'
 
 /**
  * Inspects a cluster while its membership changes. Asks each member on the host that its peer URL names, because the
@@ -72,7 +72,7 @@ export async function inspectWithData(
   const voters = seen.members
     .filter(({ id, reachable, isLearner, stray }) => id !== '' && reachable && !isLearner && !stray)
     .map(({ name: member, host, id }) => ({ member, host, id }))
-  const held = await (hashes === 'fresh' ? freshHashes : recentHashes)(context, name, voters)
+  const held = await (hashes === 'fresh' ? readFreshHashes : readRecentHashes)(context, name, voters)
   return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }
 }
 

@@ -8,7 +8,10 @@ import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
 
 /** Returns a cluster's model and fingerprint. Members that do not answer are included. */
-export async function snapshotOf(context: ActionContext, cluster: Cluster): Promise<ClusterSnapshot> {
+export async function readClusterSnapshot(
+  context: ActionContext,
+  cluster: Cluster,
+): Promise<ClusterSnapshot> {
   const asked = { hash: false, signal: context.signal }
   const seen = await inspectCluster(cluster, context.cluster(cluster.name), asked)
   return { model: modelOf(seen), fingerprint: fingerprintOf(cluster, seen) }

@@ -10,7 +10,7 @@ import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { withData } from './judge-data.ts'
-import { freshHashes, type Voter } from './recent-hashes.ts'
+import { readFreshHashes, type Voter } from './recent-hashes.ts'
 import { supposedInspection } from './supposed-inspection.ts'
 import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -49,12 +49,12 @@ export const inspect = defineAction({
   run: ({ cluster, ...asked }, context) =>
     inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
       ...asked,
-      compare: (voters) => freshHashes(context, cluster, voters),
+      compare: (voters) => readFreshHashes(context, cluster, voters),
       signal: context.signal,
     }),
 })
 
-interface Asked extends CallOptions {
+interface InspectOptions extends CallOptions {
   readonly at?: Seating
   readonly maxLag?: number
   readonly hash?: boolean
@@ -67,7 +67,7 @@ interface Asked extends CallOptions {
 export async function inspectCluster(
   cluster: Cluster,
   etcd: EtcdCluster,
-  asked: Asked = {},
+  asked: InspectOptions = {},
 ): Promise<Inspection> {
   const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
   for (const [member, host] of Object.entries(at)) {

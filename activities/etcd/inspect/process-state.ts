@@ -9,7 +9,7 @@ export interface ProcessFault {
 }
 
 /** Returns the fault that the process with a data directory shows, or `undefined` if it shows none. */
-export async function processFault(host: RemoteHost, dataDir: string): Promise<ProcessFault | undefined> {
+export async function findProcessFault(host: RemoteHost, dataDir: string): Promise<ProcessFault | undefined> {
   const argv = ['sh', '-c', script, 'process', dataDir]
   return judgeProcess(host.name, (await host.exec({ reads: true, argv, privileged: true })).stdout)
 }
@@ -54,7 +54,7 @@ export function judgeProcess(host: string, output: string): ProcessFault | undef
 }
 
 /** Returns those of some files that were changed after the running etcd started. None if it does not run. */
-export async function changedSinceStart(
+export async function findChangedSinceStart(
   host: RemoteHost,
   dataDir: string,
   paths: readonly string[],
@@ -74,7 +74,7 @@ for path; do [ "$(stat -Lc %Z "$path")" -le $((started + 2)) ] || printf '%s\n' 
 `
 
 /** Returns a sentence if the running etcd has a proxy in its environment, or "". A proxy's URL may have a password. */
-export async function proxyOf(host: RemoteHost, dataDir: string): Promise<string> {
+export async function findProxy(host: RemoteHost, dataDir: string): Promise<string> {
   const print = String.raw`tr '\0' '\n' <"$process/environ" | grep -iE '^(https?_proxy=.|no_proxy=)' | sed '/^[Hh]/s/=.*//'`
   const argv = ['sh', '-c', `${findEtcd}find_etcd "$1" && ${print}`, 'proxy', dataDir]
   const lines = (await host.exec({ reads: true, argv, privileged: true })).stdout.split('\n')

@@ -19,7 +19,7 @@ const cache = new Map<string, Comparison>()
  * Compares the voters' hashes now. A member accepts no writes while it reads its store, so the result "same" stays valid
  * for twenty times as long as the comparison took. Any other result ends the validity of an earlier one.
  */
-export async function freshHashes(
+export async function readFreshHashes(
   context: ActionContext,
   cluster: string,
   voters: readonly Voter[],
@@ -31,7 +31,7 @@ export async function freshHashes(
  * Returns this run's last comparison of the same voters while it is valid, and while none of them has restarted, been
  * defragmented or received a snapshot. Otherwise compares them now.
  */
-export async function recentHashes(
+export async function readRecentHashes(
   context: ActionContext,
   cluster: string,
   voters: readonly Voter[],

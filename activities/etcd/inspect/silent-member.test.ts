@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
 import { parseProbe } from '../../host/inspect/port-reply.ts'
-import { type Finding, judgeOwnHost, type OwnView } from './silent-member.ts'
+import { type SilenceFinding, judgeOwnHost, type OwnView } from './silent-member.ts'
 
 const queue = (waiting: number) => [{ address: '10.0.0.1', port: 2379, waiting }]
 const listening = { before: queue(0), after: queue(0) }
 
-test.each<[situation: string, view: Partial<OwnView>, state: Finding['state']]>([
+test.each<[situation: string, view: Partial<OwnView>, state: SilenceFinding['state']]>([
   ['nothing listens, and the database is closed', { runs: 'no' }, 'down'],
   ['nothing listens, and nobody can tell whether the database is open', { runs: 'unknown' }, 'down'],
   [

@@ -4,15 +4,15 @@ import { bracketed, normalAddress } from '../../../dsl/util/address.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { Answer } from '../../common/answer.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import { type Listener, type Probed, probePorts } from '../../host/inspect/port-reply.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { EtcdError } from '../client/errors.ts'
-import { type ProcessFault, processFault } from './process-state.ts'
+import { type ProcessFault, findProcessFault } from './process-state.ts'
 import { ifAsked, portsOf, reachedBy } from './reached-by.ts'
 
 /** What the hosts can tell about a member that gives Quorate no status. */
-export interface Finding {
+export interface SilenceFinding {
   /**
    * - `down`: no etcd runs on its host.
    * - `stalled`: etcd runs, and is seen to serve nobody.
@@ -27,14 +27,18 @@ export interface Finding {
   readonly waits?: boolean
 }
 
-interface Seat {
+interface SilentMember {
   readonly member: string
   readonly host: string
   readonly failure?: Pick<EtcdError, 'silence'>
 }
 
 /** Looks at a silent member from its own host. If that is silent too, looks at it from all other hosts. */
-export async function examineSilent(context: ActionContext, cluster: Cluster, seat: Seat): Promise<Finding> {
+export async function examineSilent(
+  context: ActionContext,
+  cluster: Cluster,
+  seat: SilentMember,
+): Promise<SilenceFinding> {
   const { member, host } = seat
   if (!Object.hasOwn(context.inventory.hosts, host))
     return { state: 'unseen', why: `${member} is on no host of the inventory.` }
@@ -66,10 +70,13 @@ export interface OwnView extends Probed {
 async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<OwnView> {
   const { address, peerPort } = layout
   const ports = portsOf(layout)
-  const [probed, { inPlace }] = await Promise.all([probePorts(host, ports), dataDirectories(host, layout)])
+  const [probed, { inPlace }] = await Promise.all([
+    probePorts(host, ports),
+    readDataDirectories(host, layout),
+  ])
   const runs = inPlace?.open ?? 'no'
   if (runs !== 'no' && takesNoConnections(probed, layout.clientPort))
-    return { ...probed, runs, fault: await processFault(host, layout.dataDir) }
+    return { ...probed, runs, fault: await findProcessFault(host, layout.dataDir) }
   const peers = probed.after.filter(({ port }) => port === peerPort)
   const covers = (listener: Listener) => ['0.0.0.0', '::', normalAddress(address)].includes(listener.address)
   const closed = probed.replies.every((reply) => reply === 'closed')
@@ -81,14 +88,14 @@ async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<Ow
 
 /** Pure. */
 export function judgeOwnHost(
-  { member, host, failure }: Seat,
+  { member, host, failure }: SilentMember,
   {
     address,
     clientAddress = address,
     clientPort,
   }: Pick<EtcdLayout, 'address' | 'clientAddress' | 'clientPort'>,
   view: OwnView,
-): Finding {
+): SilenceFinding {
   const { replies, runs, elsewhere } = view
   const [client] = replies
   const who = `${member} on ${host}`

@@ -2,7 +2,7 @@ import type { MemberView } from '../inspect/inspection.ts'
 import { hasFailed } from '../managers/exit-cause.ts'
 import { isFull } from './advise-hosts.ts'
 import { replacement } from './replacement.ts'
-import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, Surveyed } from './survey-view.ts'
 
 /** Returns the advice on a voter that does not answer, while the quorum lives. */
 export function adviceOnSilent(seen: Surveyed, member: MemberView): Advice {
@@ -51,22 +51,22 @@ export function whatRunsWrong({ running, hosts }: Surveyed, host: string, otherw
 }
 
 /** Says how etcd ended on a host, as sentences. */
-export function howItEnded({ host, member, service, lastStart }: HostSeen): string {
+export function howItEnded({ host, member, service, lastStart }: SurveyedHost): string {
   const state = service === 'restarting' ? `etcd on ${host} keeps crashing` : `etcd is stopped on ${host}`
   return `${member} is down: ${state}. ${lastStart.text}`
 }
 
 /** Returns true if etcd never starts from the data on a host again, as far as its log shows. */
-export function isDataBad({ lastStart: { remedy, cause, repeated } }: HostSeen): boolean {
+export function isDataBad({ lastStart: { remedy, cause, repeated } }: SurveyedHost): boolean {
   return remedy === 'replace' || (cause === 'panic' && repeated)
 }
 
 /** Returns true if the member's data may be sound, and only not where etcd looks for it. */
-export const looksElsewhere = ({ obstacles }: HostSeen): boolean =>
+export const looksElsewhere = ({ obstacles }: SurveyedHost): boolean =>
   obstacles.some(({ kind, breaks }) => kind === 'other-data' && breaks)
 
 /** Returns the advice on what has to be repaired on a host before etcd can start there, if the host shows it now. */
-export function adviceOnRepair(host: HostSeen): Advice | undefined {
+export function adviceOnRepair(host: SurveyedHost): Advice | undefined {
   const obstacles = host.obstacles.filter(({ breaks }) => breaks)
   const first = obstacles.find(({ script }) => script !== '')
   const text = `${howItEnded(host)} ${(first ? [first] : obstacles).map((each) => each.text).join(' ')}`
@@ -78,7 +78,7 @@ export function adviceOnRepair(host: HostSeen): Advice | undefined {
  * Returns true if the log shows a cause that another start would meet again, and that no look at the host can find. The
  * other causes are obstacles as long as they are there.
  */
-export function needsPerson({ lastStart, service, obstacles }: HostSeen): boolean {
+export function needsPerson({ lastStart, service, obstacles }: SurveyedHost): boolean {
   const { cause, remedy, repeated, line } = lastStart
   if (
     obstacles.some(({ breaks }) => breaks) ||
@@ -93,7 +93,7 @@ export function needsPerson({ lastStart, service, obstacles }: HostSeen): boolea
   )
 }
 
-function adviceOnEnded(seen: Surveyed, { name, id }: MemberView, host: HostSeen): Advice {
+function adviceOnEnded(seen: Surveyed, { name, id }: MemberView, host: SurveyedHost): Advice {
   const ended = howItEnded(host)
   if (isFull(host)) return { host: host.host, text: `${ended} Its disk is full.` }
   if (!looksElsewhere(host) && isDataBad(host))
@@ -111,7 +111,7 @@ function adviceOnEnded(seen: Surveyed, { name, id }: MemberView, host: HostSeen)
   return adviceOnStart(seen, host)
 }
 
-function adviceOnStart({ hosts, etcd }: Surveyed, host: HostSeen): Advice {
+function adviceOnStart({ hosts, etcd }: Surveyed, host: SurveyedHost): Advice {
   const { member, fenced, fencedBy } = host
   const start = {
     runbook: 'etcd-start-members',

@@ -1,5 +1,5 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, Surveyed } from './survey-view.ts'
 
 /** Advice on hosts and the network between them. */
 export function adviceOnHosts(seen: Surveyed): readonly Advice[] {
@@ -112,12 +112,13 @@ export const adviceOnFullDisks = (seen: Surveyed): readonly Advice[] =>
   disks(seen).filter(({ upkeep }) => !upkeep)
 
 /** Returns true if etcd cannot allocate another segment of its log. */
-export function isFull(host: HostSeen): boolean {
+export function isFull(host: SurveyedHost): boolean {
   return [host.freeBytes, host.logFreeBytes].some((bytes) => bytes >= 0 && bytes < leastBytes(host))
 }
 
 /** An etcd that ends may give up the segment that it has allocated ahead, and needs that room again at its start. */
-const leastBytes = ({ lastStart }: HostSeen): number => (lastStart.cause === 'noSpace' ? 2 : 1) * segmentBytes
+const leastBytes = ({ lastStart }: SurveyedHost): number =>
+  (lastStart.cause === 'noSpace' ? 2 : 1) * segmentBytes
 
 /** Returns advice on disks that are nearly full, because etcd dies on a full disk. */
 function disks({ hosts, databases, etcd }: Surveyed): readonly Advice[] {
@@ -153,7 +154,7 @@ function isShort(freeBytes: number, diskBytes: number, neededBytes: number): boo
 
 const clockMs = 1000
 
-function clocks(hosts: readonly HostSeen[]): readonly Advice[] {
+function clocks(hosts: readonly SurveyedHost[]): readonly Advice[] {
   const known = hosts
     .filter(({ clockWithinMs }) => clockWithinMs >= 0)
     .toSorted((a, b) => a.clockOffsetMs - b.clockOffsetMs)

@@ -1,7 +1,7 @@
 import type { MemberView } from '../inspect/inspection.ts'
 import { adviceOnSilent, whatRunsWrong } from './advise-down.ts'
 import { answeringFor, replacement } from './replacement.ts'
-import type { Advice, HostSeen, Move, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, SurveyedMove, Surveyed } from './survey-view.ts'
 
 /**
  * Advice on the members of a cluster with a quorum. The order is one in which each command is accepted: a member that can
@@ -102,7 +102,7 @@ function isUnhealthy({ reachable, healthy, id, isLearner, stray, why }: MemberVi
 
 const isUnstarted = (name: string): boolean => name.startsWith('(not started')
 
-function adviceOnMove(seen: Surveyed, { member, from, to, way, why }: Move): Advice {
+function adviceOnMove(seen: Surveyed, { member, from, to, way, why }: SurveyedMove): Advice {
   const lead = `A move of ${member} from ${from} to ${to} has not ended${way === 'back' ? ', or its data was copied by hand' : ''}. ${why}`
   if (way === 'unknown') return { host: to, text: `${lead} Do not start etcd by hand.` }
   if (way === 'remove')
@@ -182,7 +182,7 @@ function adviceOnSeat({ cluster, hosts, etcd }: Surveyed, view: MemberView): Adv
 }
 
 /** Advice on what will break or change the next start of a member that runs. */
-export function adviceOnNextStart(hosts: readonly HostSeen[]): readonly Advice[] {
+export function adviceOnNextStart(hosts: readonly SurveyedHost[]): readonly Advice[] {
   return hosts
     .filter(
       ({ service, obstacles }) => service === 'running' || obstacles.some(({ kind }) => kind === 'outside'),
@@ -194,7 +194,8 @@ export function adviceOnNextStart(hosts: readonly HostSeen[]): readonly Advice[]
         .filter(({ kind, breaks }) => kind !== 'program' || breaks)
         .filter(({ kind }) => kind !== 'certificate' || certificates.every(({ days }) => days >= 0))
         .map(({ text, script, breaks }) => ({
-          ...{ host, text },
+          host,
+          text,
           ...(script !== '' && { script }),
           ...(!breaks && { upkeep: true as const }),
         })),

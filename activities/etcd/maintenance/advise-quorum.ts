@@ -10,9 +10,9 @@ import {
 } from './advise-down.ts'
 import { directoryHint } from './advise-hosts.ts'
 import { setAsideByRestore } from './interrupted.ts'
-import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, Surveyed } from './survey-view.ts'
 
-const named = (some: readonly HostSeen[]): string => some.map(({ host }) => host).join(', ')
+const named = (some: readonly SurveyedHost[]): string => some.map(({ host }) => host).join(', ')
 
 /** Returns the advice on a cluster whose quorum is lost or unknown: the next step, then why each member is down. */
 export function adviceOnQuorum(seen: Surveyed): readonly Advice[] {
@@ -40,9 +40,9 @@ export function adviceOnSplit({ cluster, etcd, hosts }: Surveyed): readonly Advi
   return [{ text }]
 }
 
-const hasEnded = ({ service }: HostSeen): boolean => service === 'stopped' || service === 'restarting'
+const hasEnded = ({ service }: SurveyedHost): boolean => service === 'stopped' || service === 'restarting'
 
-function nextStep(seen: Surveyed, own: readonly HostSeen[]): Advice {
+function nextStep(seen: Surveyed, own: readonly SurveyedHost[]): Advice {
   const { cluster, etcd, quorum } = seen
   const lost =
     quorum.lost === 'yes'
@@ -105,7 +105,7 @@ function nextStep(seen: Surveyed, own: readonly HostSeen[]): Advice {
 }
 
 /** Enough members have their data, so nothing has to be lost. */
-function adviceOnStart(seen: Surveyed, able: readonly HostSeen[], lost: string): Advice {
+function adviceOnStart(seen: Surveyed, able: readonly SurveyedHost[], lost: string): Advice {
   const { quorum } = seen.etcd
   const running = able.filter(({ service }) => service === 'running')
   const ended = able.filter(hasEnded)

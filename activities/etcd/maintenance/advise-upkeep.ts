@@ -4,7 +4,7 @@ import { reclaimableBytes } from './fragmentation.ts'
 import { minorOf, newest, nextPatch } from '../client/versions.ts'
 import { sparesOf } from './replacement.ts'
 import { quotaAdvice } from './quota-advice.ts'
-import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, Surveyed } from './survey-view.ts'
 
 /** Advice on full or fragmented databases, and on quotas. */
 export function adviceOnSpace(seen: Surveyed): readonly Advice[] {
@@ -98,7 +98,7 @@ export function adviceOnVersions({ cluster, etcd, hosts }: Surveyed): readonly A
     }
   }
 
-  function installed({ host, member, version }: HostSeen): Advice | undefined {
+  function installed({ host, member, version }: SurveyedHost): Advice | undefined {
     const runs = etcd.byName[member]?.version ?? ''
     if (version === '' || runs === '' || version === runs) return undefined
     return {

@@ -4,7 +4,9 @@ import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { runLine, sshLine, typed } from './command-line.ts'
 
 const host = (name: string, address: string, ssh: Partial<Host['ssh']>): Host => ({
-  ...{ name, address, workDir: '/w' },
+  name,
+  address,
+  workDir: '/w',
   ssh: { port: 22, user: 'ops', identity: '/k', knownHosts: '/known', sudo: false, ...ssh },
 })
 const hosts = {

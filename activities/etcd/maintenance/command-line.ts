@@ -25,16 +25,15 @@ function sshWords(hosts: Inventory['hosts'], name: string, more: readonly string
   const target = `[${host.address}]:${port}`
   const proxy = via === undefined ? '' : typed(sshWords(hosts, via, ['-W', target])).replaceAll('%', '%%')
   return [
-    ...[
-      'ssh',
-      '-i',
-      identity,
-      '-o',
-      `UserKnownHostsFile=${/\s/.test(knownHosts) ? `"${knownHosts}"` : knownHosts}`,
-    ],
+    'ssh',
+    '-i',
+    identity,
+    '-o',
+    `UserKnownHostsFile=${/\s/.test(knownHosts) ? `"${knownHosts}"` : knownHosts}`,
     ...(port === 22 ? [] : ['-p', String(port)]),
     ...(keyOf === undefined ? [] : ['-o', `HostKeyAlias=${port === 22 ? keyOf : `[${keyOf}]:${port}`}`]),
     ...(proxy === '' ? [] : ['-o', `ProxyCommand=${proxy}`]),
-    ...[...more, `${user}@${host.address}`],
+    ...more,
+    `${user}@${host.address}`,
   ]
 }

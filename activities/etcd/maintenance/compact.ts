@@ -4,14 +4,14 @@ import { type ActionContext, defineAction, type Precondition } from '../../engin
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
-import { servingEndpoint } from '../client/membership.ts'
+import { findServingEndpoint } from '../client/membership.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 
 function anyServing(context: ActionContext, name: string): Promise<EtcdEndpoint> {
   const hosts = Object.values(clusterNamed(context.inventory, name).members)
-  return servingEndpoint(context.cluster(name), hosts, { signal: context.signal })
+  return findServingEndpoint(context.cluster(name), hosts, { signal: context.signal })
 }
 
 const notCorrupt: Precondition<{ readonly cluster: string }> = {

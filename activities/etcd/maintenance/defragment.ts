@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { bytesText, durationText } from '../../../dsl/util/duration.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { defragmentationBytes } from '../backup/preconditions.ts'
-import type { MemberStatus } from '../client/answers.ts'
+import type { EndpointStatus } from '../client/answers.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { minorOf } from '../client/versions.ts'
@@ -11,7 +11,7 @@ import { no, unknown, yes } from '../../common/answer.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { diskOf } from '../../host/inspect/disk.ts'
+import { readDisk } from '../../host/inspect/disk.ts'
 import { longestMs, reclaimableBytes } from './fragmentation.ts'
 
 /**
@@ -30,7 +30,7 @@ const roomForCopy: Precondition<{ readonly cluster: string; readonly member: str
     const { dataDir } = layoutOn(cluster, host)
     const argv = ['sh', '-c', 'cd "$1" && wc -c db db.tmp.*', 'sizes', `${dataDir}/member/snap`]
     const [{ freeBytes }, { stdout }] = await Promise.all([
-      diskOf(context.host(host), `${dataDir}/member/snap`),
+      readDisk(context.host(host), `${dataDir}/member/snap`),
       context.host(host).exec({ reads: true, argv, privileged: true }),
     ])
     const [sizeBytes, copyBytes = 0] = [/(\d+) db$/m, /(\d+) db\.tmp/].map((line) => {
@@ -97,13 +97,19 @@ export const defragment = defineAction({
   },
 })
 
-function resultOf(member: string, before: MemberStatus, after: MemberStatus, tookMs: number, done: boolean) {
+function resultOf(
+  member: string,
+  before: EndpointStatus,
+  after: EndpointStatus,
+  tookMs: number,
+  done: boolean,
+) {
   const [beforeBytes, afterBytes] = [before.dbSizeBytes, after.dbSizeBytes]
   return { member, beforeBytes, afterBytes, freedBytes: Math.max(0, beforeBytes - afterBytes), tookMs, done }
 }
 
 /** Returns true if there is no space to free. Always false before 3.5, where `dbInUseBytes` can be out of date. */
-function isCompact({ version, dbSizeBytes: sizeBytes, dbInUseBytes: inUseBytes }: MemberStatus): boolean {
+function isCompact({ version, dbSizeBytes: sizeBytes, dbInUseBytes: inUseBytes }: EndpointStatus): boolean {
   const free = reclaimableBytes({ sizeBytes, inUseBytes })
   return minorOf(version) >= 5 && (free < 2 ** 18 || free < sizeBytes / 100)
 }
@@ -135,7 +141,7 @@ async function servingStatus(
   context: ActionContext,
   endpoint: EtcdEndpoint,
   { member, atMostMs }: { readonly member: string; readonly atMostMs: number },
-): Promise<MemberStatus> {
+): Promise<EndpointStatus> {
   const startedMs = Date.now()
   let limitMs = atMostMs
   for (;;) {

@@ -2,28 +2,33 @@ import { z } from 'zod'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import type { Alarm } from '../client/answers.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
-import { servingEndpoint } from '../client/membership.ts'
+import { findServingEndpoint } from '../client/membership.ts'
 import { unlessProblems } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
-import { quotaBytesOf } from './quota.ts'
+import { readQuotaBytes } from './quota.ts'
 
-interface Asked {
+interface DisarmRequest {
   readonly cluster: string
   readonly member?: string | undefined
   readonly gone: boolean
   readonly atMost: number
 }
 
-const causeGone: Precondition<Asked> = {
+const causeGone: Precondition<DisarmRequest> = {
   name: 'alarm-cause-gone',
   requires: 'No database is near its quota, and a member with the alarm CORRUPT is gone.',
   inputs: ['cluster', 'member', 'gone', 'atMost'],
   establishedBy: [
-    ...['etcd.compact', 'etcd.defragment', 'etcd.member.remove', 'etcd.member.withdraw'],
-    ...['service.start', 'service.startTogether', 'service.restart'],
+    'etcd.compact',
+    'etcd.defragment',
+    'etcd.member.remove',
+    'etcd.member.withdraw',
+    'service.start',
+    'service.startTogether',
+    'service.restart',
   ],
   onAnyHost: true,
   check: async (asked, context) => unlessProblems((await judgeAlarms(asked, context)).refused),
@@ -73,11 +78,11 @@ export const alarmDisarm = defineAction({
   },
 })
 
-async function judgeAlarms({ cluster: name, member, gone, atMost }: Asked, context: ActionContext) {
+async function judgeAlarms({ cluster: name, member, gone, atMost }: DisarmRequest, context: ActionContext) {
   const cluster = clusterNamed(context.inventory, name)
   const only = member === undefined ? undefined : hostOfMember(cluster, member)
   const options = { signal: context.signal }
-  const endpoint = await servingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+  const endpoint = await findServingEndpoint(context.cluster(name), Object.values(cluster.members), options)
   const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
   if (raised.length === 0) return { endpoint, members: [], disarm: [], refused: [] }
   const hash = raised.some(({ kind }) => kind === 'CORRUPT')
@@ -90,7 +95,7 @@ async function judgeAlarms({ cluster: name, member, gone, atMost }: Asked, conte
         name: view.name,
         host: view.host,
         sizeBytes: view.dbSizeBytes,
-        quotaBytes: await quotaBytesOf(context, cluster, view),
+        quotaBytes: await readQuotaBytes(context, cluster, view),
       })),
   )
   const id = members.find(({ host }) => host === only)?.id

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
-import { type Database, longestMs, worthDefragmenting } from './fragmentation.ts'
+import { type DatabaseSize, longestMs, worthDefragmenting } from './fragmentation.ts'
 
 const MiB = 2 ** 20
 const atLeast = 100 * MiB
 
-const database = (sizeMiB: number, inUseMiB: number, more: Partial<Database> = {}): Database => ({
+const database = (sizeMiB: number, inUseMiB: number, more: Partial<DatabaseSize> = {}): DatabaseSize => ({
   sizeBytes: sizeMiB * MiB,
   inUseBytes: inUseMiB * MiB,
   quotaBytes: 2048 * MiB,
@@ -13,7 +13,7 @@ const database = (sizeMiB: number, inUseMiB: number, more: Partial<Database> = {
   ...more,
 })
 
-test.each<[string, Database, boolean, RegExp]>([
+test.each<[string, DatabaseSize, boolean, RegExp]>([
   ['nothing to gain', database(500, 500), false, /^only 0 B of 500 MiB would be freed$/],
   ['much of a small file is little', database(60, 1), false, /^only 59 MiB of 60 MiB/],
   ['enough, and half of the file', database(240, 120), true, /^120 MiB of 240 MiB would be freed$/],

@@ -1,7 +1,7 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
 
 /** The size of a member's database. */
-export interface Database {
+export interface DatabaseSize {
   readonly sizeBytes: number
   readonly inUseBytes: number
   /** The largest allowed size; 0 if unknown. */
@@ -10,7 +10,7 @@ export interface Database {
   readonly noSpace: boolean
 }
 
-export interface Verdict {
+export interface DefragmentVerdict {
   readonly worth: boolean
   /** The reason, as a clause. */
   readonly why: string
@@ -24,7 +24,7 @@ export const defaultWorthBytes = 100 * 2 ** 20
  * the file, or twice `atLeastBytes`. Near the quota a third is enough, and with NOSPACE 1 MiB. A full database is always
  * worth it, because etcd before 3.5 may report an outdated `inUseBytes`.
  */
-export function worthDefragmenting(database: Database, atLeastBytes: number): Verdict {
+export function worthDefragmenting(database: DatabaseSize, atLeastBytes: number): DefragmentVerdict {
   const { sizeBytes, quotaBytes, noSpace } = database
   const gain = reclaimableBytes(database)
   const share = sizeBytes === 0 ? 0 : gain / sizeBytes
@@ -41,7 +41,7 @@ export function worthDefragmenting(database: Database, atLeastBytes: number): Ve
 export function reclaimableBytes({
   sizeBytes,
   inUseBytes,
-}: Pick<Database, 'sizeBytes' | 'inUseBytes'>): number {
+}: Pick<DatabaseSize, 'sizeBytes' | 'inUseBytes'>): number {
   return Math.max(0, sizeBytes - inUseBytes)
 }
 

@@ -1,12 +1,14 @@
 import { expect, test } from '@jest/globals'
 import { judgeMove, type MemberData, setAsideByRestore } from './interrupted.ts'
 import { type Sample, sampleSurvey, silent } from '../../../test/support/samples/survey.ts'
-import type { HostSeen, Move } from './survey-view.ts'
+import type { SurveyedHost, SurveyedMove } from './survey-view.ts'
 
-type Host = Partial<HostSeen>
+type Host = Partial<SurveyedHost>
 const aside = '/d.quorate-k-20260101T100001Z'
 const dir = (host: string, path: string, written: number): MemberData => ({
-  ...{ host, path, inPlace: path === '/d' },
+  host,
+  path,
+  inPlace: path === '/d',
   end: { segment: '0.wal', written },
 })
 const holds: Host = { service: 'stopped', data: 'there', memberId: 'a1', clusterId: 'c1' }
@@ -14,7 +16,7 @@ const runs: Host = { ...holds, service: 'running' }
 const empty: Host = { service: 'stopped', data: 'none', memberId: '', clusterId: '' }
 const former = { copies: [{ path: aside, memberId: 'b1', clusterId: 'c0' }] }
 
-function judged(h1: Host, h4: Host, data: readonly MemberData[] | string): Move {
+function judged(h1: Host, h4: Host, data: readonly MemberData[] | string): SurveyedMove {
   const { hosts, etcd } = sampleSurvey({ host: { h1, h4, h2: former } })
   const [member, from, to] = [etcd.members[0], hosts[0], hosts[3]]
   if (!member || !from || !to) throw new Error('The sample is too small.')
@@ -22,7 +24,7 @@ function judged(h1: Host, h4: Host, data: readonly MemberData[] | string): Move 
   return judgeMove({ member, from, to, hosts, clusterId: 'c1' }, read)
 }
 
-test.each<[string, Host, Host, readonly MemberData[] | string, Partial<Move>]>([
+test.each<[string, Host, Host, readonly MemberData[] | string, Partial<SurveyedMove>]>([
   ['only the peer URL has changed', holds, empty, [dir('h1', '/d', 9)], { way: 'back', putBack: '' }],
   [
     'the copy is in place and has not run',

@@ -3,8 +3,8 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { MemberView } from '../inspect/inspection.ts'
-import { compareLogEnds, dataDirectories, type LogEnd, logEnd } from '../host/data-directories.ts'
-import type { HostSeen, Move, Survey, Surveyed } from './survey-view.ts'
+import { compareLogEnds, readDataDirectories, type LogEnd, logEnd } from '../host/data-directories.ts'
+import type { SurveyedHost, SurveyedMove, ClusterSurvey, Surveyed } from './survey-view.ts'
 
 /** A data directory of a member, with the end of its log. */
 export interface MemberData {
@@ -15,12 +15,12 @@ export interface MemberData {
 }
 
 /** A member between two hosts. */
-export interface Between {
+export interface InterruptedMove {
   readonly member: MemberView
-  readonly from: HostSeen
-  readonly to: HostSeen
+  readonly from: SurveyedHost
+  readonly to: SurveyedHost
   readonly clusterId: string
-  readonly hosts: readonly HostSeen[]
+  readonly hosts: readonly SurveyedHost[]
 }
 
 /** Finds the members whose peer URL or data is on another host than the inventory says, and judges each. */
@@ -28,8 +28,8 @@ export function findMoves(
   context: ActionContext,
   cluster: Cluster,
   { etcd, hosts }: Pick<Surveyed, 'etcd' | 'hosts'>,
-): Promise<Move[]> {
-  const all = etcd.members.flatMap((member): Between[] => {
+): Promise<SurveyedMove[]> {
+  const all = etcd.members.flatMap((member): InterruptedMove[] => {
     const from = hosts.find(({ host }) => host === member.host)
     const free = hosts.filter((host) => host.member === '' && !host.leftOut)
     const to =
@@ -40,7 +40,7 @@ export function findMoves(
   return Promise.all(
     all.map(async (between) => {
       const answering = [between.from, between.to].filter(({ reachable }) => reachable)
-      const read = ({ host }: HostSeen) => dataOf(context, cluster, host, between.member.id)
+      const read = ({ host }: SurveyedHost) => dataOf(context, cluster, host, between.member.id)
       return judgeMove(between, await attempt(async () => (await Promise.all(answering.map(read))).flat()))
     }),
   )
@@ -48,7 +48,7 @@ export function findMoves(
 
 async function dataOf(context: ActionContext, cluster: Cluster, name: string, id: string) {
   const host = context.host(name)
-  const { inPlace, aside } = await dataDirectories(host, layoutOn(cluster, name))
+  const { inPlace, aside } = await readDataDirectories(host, layoutOn(cluster, name))
   const own = [...(inPlace ? [inPlace] : []), ...aside].filter(({ identity }) => identity?.memberId === id)
   return Promise.all(
     own.map(async (each): Promise<MemberData> => {
@@ -62,14 +62,21 @@ async function dataOf(context: ActionContext, cluster: Cluster, name: string, id
  * on the other one. Only the data with the longest log may start, which `service.start` checks again. Pure.
  */
 export function judgeMove(
-  between: Between,
+  between: InterruptedMove,
   data: { readonly value: readonly MemberData[] } | { readonly why: string },
-): Move {
+): SurveyedMove {
   const { member, from, to } = between
   const { name, id } = member
-  const move = (way: Move['way'], why: string, more: Partial<Move> = {}): Move => ({
-    ...{ member: name, from: from.host, to: to.host, way, why },
-    ...{ putBack: '', leaveOut: false, formerId: '', ...more },
+  const move = (way: SurveyedMove['way'], why: string, more: Partial<SurveyedMove> = {}): SurveyedMove => ({
+    member: name,
+    from: from.host,
+    to: to.host,
+    way,
+    why,
+    putBack: '',
+    leaveOut: false,
+    formerId: '',
+    ...more,
   })
   if (!to.reachable)
     return move('unknown', `${to.host} does not answer, so it is unknown whether ${name} has run there.`)
@@ -106,7 +113,7 @@ export function judgeMove(
 }
 
 /** Returns the ID that the cluster had before a restore, from the data that was set aside last. */
-function formerId({ from, hosts, clusterId }: Between): string {
+function formerId({ from, hosts, clusterId }: InterruptedMove): string {
   const timeOf = (path: string): string => setAsideName.exec(path)?.[2] ?? ''
   const copies = hosts.flatMap((host) => host.copies).filter(({ path }) => setAsideName.test(path))
   const latest = copies.toSorted((one, other) => timeOf(other.path).localeCompare(timeOf(one.path)))
@@ -120,14 +127,14 @@ const setAsideName = /\.quorate-([^/]+)-(\d{8}T\d{6}Z)$/
  * Returns the data that a restore has set aside on the hosts of members, if it has put no new data in place yet. A recovery
  * sees only data that is in place. Older copies are stale, so only those count that are as new as the fence. Pure.
  */
-export function setAsideByRestore(hosts: readonly HostSeen[]): Survey['setAside'] {
+export function setAsideByRestore(hosts: readonly SurveyedHost[]): ClusterSurvey['setAside'] {
   const found = hosts.flatMap(({ host, member, data, fencedAt, copies }) => {
     const isNew = (path: string): boolean => (setAsideName.exec(path)?.[2] ?? '') >= fencedAt
     const own = copies.findLast(({ path, memberId }) => memberId !== '' && isNew(path))
     return member !== '' && data === 'none' && fencedAt !== '' && own ? [{ host, ...own }] : []
   })
   // Data that is neither fenced nor in use was made by the restore, and may have taken writes since.
-  const isRestored = ({ data, clusterId, fenced, service }: HostSeen): boolean =>
+  const isRestored = ({ data, clusterId, fenced, service }: SurveyedHost): boolean =>
     data === 'there' &&
     (found.some((old) => old.clusterId !== clusterId) || (!fenced && service !== 'running'))
   return hosts.some((host) => !host.leftOut && isRestored(host))

@@ -5,7 +5,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
 import { defaultWorthBytes, reclaimableBytes, worthDefragmenting } from './fragmentation.ts'
 import { quotaAdvice } from './quota-advice.ts'
-import { quotaBytesOf } from './quota.ts'
+import { readQuotaBytes } from './quota.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -60,7 +60,7 @@ export const maintenancePlan = defineAction({
     const members = await Promise.all(
       answering.map(async (view) => {
         const { name: member, host, isLeader, dbSizeBytes, dbSizeInUseBytes: inUseBytes } = view
-        const quotaBytes = await quotaBytesOf(context, cluster, view)
+        const quotaBytes = await readQuotaBytes(context, cluster, view)
         const database = { sizeBytes: dbSizeBytes, inUseBytes, quotaBytes, noSpace: noSpace.length > 0 }
         return {
           name: member,

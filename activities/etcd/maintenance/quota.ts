@@ -8,7 +8,7 @@ import { layoutOn } from '../client/look-up.ts'
  * the metrics on the client port.
  * Source: etcd, `etcd_server_quota_backend_bytes`, 3.4 to 3.7.
  */
-export async function quotaBytesOf(
+export async function readQuotaBytes(
   context: ActionContext,
   cluster: Cluster,
   { host, reachable, quotaBytes }: Pick<MemberView, 'host' | 'reachable' | 'quotaBytes'>,

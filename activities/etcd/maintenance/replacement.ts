@@ -1,14 +1,14 @@
-import type { Advice, HostSeen, Surveyed } from './survey-view.ts'
+import type { Advice, SurveyedHost, Surveyed } from './survey-view.ts'
 
 /** Returns the hosts that can get a new member. */
-export const sparesOf = (hosts: readonly HostSeen[]): readonly HostSeen[] =>
+export const sparesOf = (hosts: readonly SurveyedHost[]): readonly SurveyedHost[] =>
   hosts.filter(
     ({ member, leftOut, reachable, data, service }) =>
       member === '' && !leftOut && reachable && data === 'none' && service === 'stopped',
   )
 
 /** Returns the input that confirms that an unreachable host stays dead. */
-export function answeringFor(hosts: readonly HostSeen[], host: string): Readonly<Record<string, string>> {
+export function answeringFor(hosts: readonly SurveyedHost[], host: string): Readonly<Record<string, string>> {
   const isSilent = hosts.some((one) => one.host === host && !one.reachable)
   return isSilent ? { acknowledgeUnreachable: host } : {}
 }
@@ -50,7 +50,10 @@ export function replacement(seen: Surveyed, name: string, lead: string): Advice 
 }
 
 /** Prefers a spare that is ready, because the member's own disk may be the cause. */
-function destination({ hosts, etcd, ways }: Surveyed, own: HostSeen | undefined): HostSeen | undefined {
+function destination(
+  { hosts, etcd, ways }: Surveyed,
+  own: SurveyedHost | undefined,
+): SurveyedHost | undefined {
   const serving = new Set(etcd.members.filter(({ healthy }) => healthy).map(({ host }) => host))
   const connected = sparesOf(hosts).filter(
     ({ host }) => !ways.some(({ from, to, state }) => from === host && serving.has(to) && state === 'closed'),

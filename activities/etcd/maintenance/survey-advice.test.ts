@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { judgeLog } from '../managers/exit-cause.ts'
 import { adviceFor } from './survey-advice.ts'
 import { down, type Sample, sampleSurvey, silent } from '../../../test/support/samples/survey.ts'
-import type { HostSeen, Move, NextStep } from './survey-view.ts'
+import type { SurveyedHost, SurveyedMove, NextStep } from './survey-view.ts'
 
 const MiB = 2 ** 20
 const GiB = 2 ** 30
@@ -12,7 +12,11 @@ const ending = (days: number) => ({
   certificates: [{ path: '/pki/peer.crt', endsAt: '2026-12-01T10:00:00.000Z', days }],
 })
 const unseen = { ...down, serves: 'unknown' } as const
-const died = (error: string, service: HostSeen['service'] = 'stopped', times = 1): Partial<HostSeen> => ({
+const died = (
+  error: string,
+  service: SurveyedHost['service'] = 'stopped',
+  times = 1,
+): Partial<SurveyedHost> => ({
   service,
   lastStart: judgeLog(
     `{"level":"info","msg":"Running: "}\n{"level":"fatal","error":"${error}"}\n`.repeat(times),
@@ -474,12 +478,12 @@ test.each<[string, Sample, readonly (readonly [runbook: string, words: RegExp])[
   for (const { runbook, text } of advice) expect(text).toContain(runbook)
 })
 
-const oneDown = (h2: Partial<HostSeen>, more: Sample = {}): Sample => ({
+const oneDown = (h2: Partial<SurveyedHost>, more: Sample = {}): Sample => ({
   member: { 'etcd-2': down },
   ...more,
   host: { h2, ...more.host },
 })
-const twoDown = (both: Partial<HostSeen>, more: Sample = {}): Sample => ({
+const twoDown = (both: Partial<SurveyedHost>, more: Sample = {}): Sample => ({
   ...leaderless,
   ...more,
   host: { h2: both, h3: both, ...more.host },
@@ -487,7 +491,7 @@ const twoDown = (both: Partial<HostSeen>, more: Sample = {}): Sample => ({
 const obstacle = (kind: string, script = '') => ({
   obstacles: [{ kind, breaks: true, text: 'It is so.', script }],
 })
-const moving = (way: Move['way']): Sample => ({
+const moving = (way: SurveyedMove['way']): Sample => ({
   ...oneDown({ service: 'stopped', fenced: true, fencedBy: 'run-1' }),
   moves: [
     { member: 'etcd-2', from: 'h2', to: 'h4', way, why: '', putBack: '', leaveOut: false, formerId: '' },

@@ -2,28 +2,28 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import { attempt } from '../../common/failure.ts'
-import { mountsOn, pathOnHost } from '../config/mounts.ts'
-import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { readMounts, pathOnHost } from '../config/mounts.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { hasFailed, judgeLog, type LastStart, messageIn } from '../managers/exit-cause.ts'
 import { readLastStart, readLastStartIn } from '../managers/last-start.ts'
-import { serviceState } from '../managers/manager.ts'
+import { readServiceState } from '../managers/manager.ts'
 import { logOf } from '../../host/files/names.ts'
 import { jobsDirectory } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import type { HostSeen } from './survey-view.ts'
+import type { SurveyedHost } from './survey-view.ts'
 
 /** Finds out how the etcd of a member that does not answer has ended, and whether it is in a crash loop. */
 export async function examineEnd(
   host: RemoteHost,
   layout: EtcdLayout,
-  before: HostSeen,
+  before: SurveyedHost,
   signal: AbortSignal,
-): Promise<HostSeen> {
+): Promise<SurveyedHost> {
   let { service, lastStart } = before
   // A service manager reports "running" between two crashes.
   for (let again = 0; again < 3 && service === 'running' && !hasFailed(lastStart); again++) {
     await sleep(1000, undefined, { signal })
-    service = await serviceState(host, layout)
+    service = await readServiceState(host, layout)
     lastStart = await readLastStart(host, layout.service)
   }
   if (service === 'running' && hasFailed(lastStart)) service = 'restarting'
@@ -36,11 +36,11 @@ export async function examineEnd(
 
 /** With `log-outputs`, the service manager gets none of etcd's lines. */
 async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
-  const settings = await attempt(() => settingsAsWritten(host, layout))
+  const settings = await attempt(() => readWrittenSettings(host, layout))
   const outputs = 'value' in settings ? (settings.value?.get('log-outputs') ?? '') : ''
   const file = outputs.split(',').find((output) => output.startsWith('/'))
   if (file === undefined) return undefined
-  const found = await readLastStartIn(host, pathOnHost(await mountsOn(host, layout), file))
+  const found = await readLastStartIn(host, pathOnHost(await readMounts(host, layout), file))
   return hasFailed(found) ? found : undefined
 }
 

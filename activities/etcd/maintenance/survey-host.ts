@@ -1,26 +1,26 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { certificateExpiries } from '../config/certificates.ts'
+import { readCertificateExpiries } from '../config/certificates.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
-import { clockOffset, hostFacts } from '../host/facts.ts'
-import { portsSeenFrom } from '../../host/inspect/ports.ts'
+import { measureClockOffset, readHostFacts } from '../host/facts.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { unknownExit } from '../managers/exit-cause.ts'
 import { readLastStart } from '../managers/last-start.ts'
 import { readFenceNote } from '../managers/fence-note.ts'
-import { isFenced, serviceState } from '../managers/manager.ts'
+import { isFenced, readServiceState } from '../managers/manager.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { diskOf } from '../../host/inspect/disk.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDisk } from '../../host/inspect/disk.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { logOf } from '../../host/files/names.ts'
-import type { CertificateSeen, HostSeen, Way } from './survey-view.ts'
+import type { CertificateSeen, SurveyedHost, NetworkPath } from './survey-view.ts'
 
 export interface HostSurvey {
-  readonly seen: HostSeen
-  readonly ways: readonly Way[]
+  readonly seen: SurveyedHost
+  readonly ways: readonly NetworkPath[]
   /** The checks that failed, one sentence each. */
   readonly unknown: readonly string[]
 }
@@ -52,7 +52,7 @@ export async function surveyHost(
     check('The log', async () => ({ lastStart: await readLastStart(host, layout.service) })),
     check('The data', () => dataSeen(host, layout)),
     check('The database', async () => ({ databaseBytes: await databaseBytes(host, layout) })),
-    check('The version', async () => ({ version: (await hostFacts(host, layout)).etcd ?? '' })),
+    check('The version', async () => ({ version: (await readHostFacts(host, layout)).etcd ?? '' })),
     check('The disk', () => diskSeen(host, layout)),
     check('The clock', () => clockSeen(host)),
     check('The certificates', () => certificatesOf(host, layout)),
@@ -62,7 +62,7 @@ export async function surveyHost(
 }
 
 /** Returns a host about which nothing is known yet. */
-function blankHost(cluster: Cluster, host: string): HostSeen {
+function blankHost(cluster: Cluster, host: string): SurveyedHost {
   return {
     host,
     member: memberOn(cluster, host) ?? '',
@@ -94,7 +94,7 @@ function blankHost(cluster: Cluster, host: string): HostSeen {
 /** Scripts cannot tell whether etcd is fenced, so the note of the run that fenced it counts there. */
 async function serviceOf(host: RemoteHost, layout: EtcdLayout) {
   const [service, isUp, note] = await Promise.all([
-    serviceState(host, layout),
+    readServiceState(host, layout),
     isFenced(host, layout.service),
     readFenceNote(host, layout),
   ])
@@ -103,9 +103,9 @@ async function serviceOf(host: RemoteHost, layout: EtcdLayout) {
 }
 
 async function dataSeen(host: RemoteHost, layout: EtcdLayout) {
-  const { inPlace, aside } = await dataDirectories(host, layout)
+  const { inPlace, aside } = await readDataDirectories(host, layout)
   if (inPlace?.unreadable !== undefined) throw new ActionError(inPlace.unreadable)
-  const data: HostSeen['data'] = inPlace === undefined || inPlace.empty ? 'none' : 'there'
+  const data: SurveyedHost['data'] = inPlace === undefined || inPlace.empty ? 'none' : 'there'
   const copies = aside.map(({ path, identity }) => ({ path, ...idsOf(identity) }))
   return { data, ...idsOf(inPlace?.identity), copies }
 }
@@ -122,7 +122,7 @@ async function databaseBytes(host: RemoteHost, { dataDir }: EtcdLayout): Promise
 }
 
 async function diskSeen(host: RemoteHost, layout: EtcdLayout) {
-  const [data, log] = await Promise.all([diskOf(host, layout.dataDir), diskOf(host, logOf(layout))])
+  const [data, log] = await Promise.all([readDisk(host, layout.dataDir), readDisk(host, logOf(layout))])
   return {
     freeBytes: data.freeBytes,
     diskBytes: data.totalBytes,
@@ -131,13 +131,13 @@ async function diskSeen(host: RemoteHost, layout: EtcdLayout) {
 }
 
 async function clockSeen(host: RemoteHost) {
-  const { ms, withinMs } = await clockOffset(host)
+  const { ms, withinMs } = await measureClockOffset(host)
   return { clockOffsetMs: ms, clockWithinMs: Math.ceil(withinMs) }
 }
 
 async function certificatesOf(host: RemoteHost, layout: EtcdLayout) {
   const settings = await readSettings(host, layout)
-  const ends = settings === undefined ? [] : await certificateExpiries(host, layout, settings)
+  const ends = settings === undefined ? [] : await readCertificateExpiries(host, layout, settings)
   return { certificates: ends.map(({ path, endMs }) => certificateSeen(path, endMs)) }
 }
 
@@ -147,12 +147,12 @@ export function certificateSeen(path: string, endMs: number): CertificateSeen {
 }
 
 /** Checks the peer ports of all members, with the host's own. If only the host itself reaches its port, a firewall blocks it. */
-async function waysFrom(host: RemoteHost, cluster: Cluster): Promise<readonly Way[]> {
+async function waysFrom(host: RemoteHost, cluster: Cluster): Promise<readonly NetworkPath[]> {
   const targets = [...new Set(Object.values(cluster.members))]
   const ports = targets.map((to) => {
     const { address, peerPort } = layoutOn(cluster, to)
     return { address, port: peerPort }
   })
-  const states = await portsSeenFrom(host, ports)
+  const states = await probePorts(host, ports)
   return targets.map((to, at) => ({ from: host.name, to, state: states[at] ?? 'unknown' }))
 }

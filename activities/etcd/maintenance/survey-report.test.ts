@@ -78,12 +78,10 @@ test('a member and its host are gone, another has its firewall closed, a third i
 
 test('nothing is known', () => {
   const sample: Sample = {
-    ...{
-      members: 1,
-      spares: 0,
-      member: { 'etcd-1': { ...down, host: '', peerHost: '' } },
-      host: { h1: silent },
-    },
+    members: 1,
+    spares: 0,
+    member: { 'etcd-1': { ...down, host: '', peerHost: '' } },
+    host: { h1: silent },
     etcd: { margin: -1, revision: 0, comparable: false },
   }
   expect(report(sample)).toMatchInlineSnapshot(`

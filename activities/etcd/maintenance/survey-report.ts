@@ -2,7 +2,7 @@ import { bytesText } from '../../../dsl/util/duration.ts'
 import { isSplit, listedMembers } from '../inspect/assess.ts'
 import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { percent, reclaimableBytes } from './fragmentation.ts'
-import type { HostSeen, Surveyed } from './survey-view.ts'
+import type { SurveyedHost, Surveyed } from './survey-view.ts'
 
 /** Summarizes the cluster in one line. */
 export function summaryOf({ cluster, etcd, quorum, running }: Surveyed): string {
@@ -43,12 +43,10 @@ export function memberLines({ etcd, databases, hosts }: Surveyed): string[] {
       const database = databases.find((each) => each.member === member.name)
       const onDisk = hosts.find(({ host }) => host === member.host)?.databaseBytes ?? -1
       return [
-        ...[
-          member.name,
-          member.host || member.peerHost || '?',
-          isSplit(etcd) && member.reachable ? 'SPLIT' : stateText(member),
-          member.version || '?',
-        ],
+        member.name,
+        member.host || member.peerHost || '?',
+        isSplit(etcd) && member.reachable ? 'SPLIT' : stateText(member),
+        member.version || '?',
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database
           ? [
@@ -78,36 +76,41 @@ export function hostLines({ hosts }: Surveyed): string[] {
     hosts.map((host) =>
       host.reachable
         ? [
-            ...[host.host, partOf(host), 'yes', serviceText(host), host.version || 'none'],
+            host.host,
+            partOf(host),
+            'yes',
+            serviceText(host),
+            host.version || 'none',
             diskText(host),
-            ...[clockText(host), certificateText(host)],
+            clockText(host),
+            certificateText(host),
           ]
         : [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?'],
     ),
   ).concat(hosts.filter(({ reachable }) => !reachable).map(({ host, why }) => `${host} by SSH: ${why}`))
 }
 
-function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: HostSeen): string {
+function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: SurveyedHost): string {
   if (freeBytes < 0) return '?'
   const log = logFreeBytes < 0 ? '' : `, log ${bytesText(logFreeBytes)} of ${bytesText(logDiskBytes)}`
   return `${bytesText(freeBytes)} of ${bytesText(diskBytes)}${log}`
 }
 
-const partOf = ({ member, leftOut }: HostSeen): string => member || (leftOut ? 'left out' : 'spare')
+const partOf = ({ member, leftOut }: SurveyedHost): string => member || (leftOut ? 'left out' : 'spare')
 
-function serviceText({ member, service, fenced }: HostSeen): string {
+function serviceText({ member, service, fenced }: SurveyedHost): string {
   const expected = member === '' ? 'stopped' : 'running'
   const state = service === expected || service === 'unknown' ? service : service.toUpperCase()
   return fenced ? `${state}, fenced` : state
 }
 
-function clockText({ clockOffsetMs, clockWithinMs }: HostSeen): string {
+function clockText({ clockOffsetMs, clockWithinMs }: SurveyedHost): string {
   if (clockWithinMs < 0) return '?'
   if (Math.abs(clockOffsetMs) <= clockWithinMs) return `± ${clockWithinMs} ms`
   return `${clockOffsetMs > 0 ? '+' : '-'}${Math.abs(clockOffsetMs)} ms`
 }
 
-function certificateText({ member, certificates }: HostSeen): string {
+function certificateText({ member, certificates }: SurveyedHost): string {
   if (member === '' && certificates.length === 0) return '-'
   const days = Math.min(...certificates.map((each) => each.days))
   return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : `${days} days`

@@ -3,8 +3,8 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { serviceState } from '../managers/manager.ts'
-import type { HostSeen } from './survey-view.ts'
+import { readServiceState } from '../managers/manager.ts'
+import type { SurveyedHost } from './survey-view.ts'
 
 const longestPauseMs = 15_000
 
@@ -16,14 +16,14 @@ const longestPauseMs = 15_000
 export async function awaitRestarts(
   context: ActionContext,
   cluster: Cluster,
-  hosts: readonly HostSeen[],
+  hosts: readonly SurveyedHost[],
 ): Promise<boolean> {
   const sound = hosts.filter(
     ({ service, lastStart }) => ['running', 'restarting'].includes(service) && lastStart.remedy === 'start',
   )
   const restarted = sound.map(async ({ host, service }) => {
     const pauses = async () => {
-      const state = await attempt(() => serviceState(context.host(host), layoutOn(cluster, host)))
+      const state = await attempt(() => readServiceState(context.host(host), layoutOn(cluster, host)))
       return 'value' in state && state.value === 'restarting'
     }
     if (!(await pauses())) return service === 'restarting'

@@ -4,16 +4,16 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import { processFault, proxyOf } from '../inspect/process-state.ts'
+import { findProcessFault, findProxy } from '../inspect/process-state.ts'
 import { latestLines, messageIn } from '../managers/exit-cause.ts'
 import { readLog } from '../managers/last-start.ts'
-import type { HostSeen, Running } from './survey-view.ts'
+import type { SurveyedHost, Running } from './survey-view.ts'
 
 /** Finds out what is wrong with the members whose etcd runs. Leaves out those that are well. */
 export async function examineRunning(
   context: ActionContext,
   cluster: Cluster,
-  { etcd, hosts }: { readonly etcd: Inspection; readonly hosts: readonly HostSeen[] },
+  { etcd, hosts }: { readonly etcd: Inspection; readonly hosts: readonly SurveyedHost[] },
 ): Promise<readonly { readonly seen: Running; readonly unknown: readonly string[] }[]> {
   const running = hosts.filter(({ member, service }) => member !== '' && service === 'running')
   const all = running.map(async ({ member, host: name }) => {
@@ -22,8 +22,8 @@ export async function examineRunning(
     const closed = isHealthy ? await whyClosed(context, cluster.name, member, name) : ''
     if (isHealthy && closed === '') return []
     const [process, proxy, log] = await Promise.all([
-      attempt(() => processFault(host, layout.dataDir)),
-      attempt(() => proxyOf(host, layout.dataDir)),
+      attempt(() => findProcessFault(host, layout.dataDir)),
+      attempt(() => findProxy(host, layout.dataDir)),
       readLog(host, layout.service, 2),
     ])
     const cause = 'value' in process ? (process.value?.why ?? '') : ''

@@ -6,16 +6,16 @@ import { layoutOn } from '../client/look-up.ts'
 import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { refuseSecondInstance } from '../service/never-on-both.ts'
-import { nextStartFindings } from '../service/next-start.ts'
+import { checkNextStart } from '../service/next-start.ts'
 import { findingText, type StartFinding } from '../service/start-finding.ts'
 import { logApart, logOf } from '../../host/files/names.ts'
-import { notBindable } from '../../host/inspect/bindable.ts'
-import { ownerOnHost } from '../host/owner.ts'
-import { portsSeenFrom } from '../../host/inspect/ports.ts'
+import { findUnbindable } from '../../host/inspect/bindable.ts'
+import { readOwner } from '../host/owner.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { typed } from './command-line.ts'
 import { examineEnd } from './survey-end.ts'
-import type { HostSeen, Obstacle } from './survey-view.ts'
+import type { SurveyedHost, Obstacle } from './survey-view.ts'
 
 /**
  * Finds what will break the next start of the member on a host. For a member that does not answer, also finds out whether
@@ -24,16 +24,16 @@ import type { HostSeen, Obstacle } from './survey-view.ts'
 export async function examineStart(
   context: ActionContext,
   cluster: Cluster,
-  before: HostSeen,
+  before: SurveyedHost,
   etcd: Inspection,
-): Promise<{ readonly seen: HostSeen; readonly unknown: readonly string[] }> {
+): Promise<{ readonly seen: SurveyedHost; readonly unknown: readonly string[] }> {
   if (!before.reachable || before.member === '') return { seen: before, unknown: [] }
   const [host, layout] = [context.host(before.host), layoutOn(cluster, before.host)]
   const isSilent = etcd.byName[before.member]?.reachable !== true
   const examined = await attempt(async () => {
     const [seen, findings, podData] = await Promise.all([
       isSilent ? examineEnd(host, layout, before, context.signal) : before,
-      nextStartFindings(context, { cluster: cluster.name, host: before.host }),
+      checkNextStart(context, { cluster: cluster.name, host: before.host }),
       podKeepsDataInPlace(host, layout),
     ])
     const [present, stale, ofFindings] = await Promise.all([
@@ -96,7 +96,7 @@ async function lineRemoval(host: RemoteHost, path: string): Promise<string> {
 async function presentCauses(
   host: RemoteHost,
   layout: EtcdLayout,
-  { service, lastStart }: HostSeen,
+  { service, lastStart }: SurveyedHost,
   findings: readonly StartFinding[],
 ): Promise<readonly Obstacle[]> {
   const isDenied =
@@ -136,7 +136,7 @@ done
 
 /** Finds files that etcd's user does not own or may not write, as after a restore or a start by root. */
 async function foreignFiles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
-  const owner = await ownerOnHost(host, layout)
+  const owner = await readOwner(host, layout)
   const [user = ''] = owner.split(':')
   if (user === '') return []
   // A slash makes find and chown follow a link.
@@ -161,7 +161,7 @@ set -- \( ! -user "$user" -o ! -perm -600 -o -type d ! -perm -700 \) -print
 
 async function takenPorts(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
   const ports = [layout.clientPort, layout.peerPort].map((port) => ({ address: layout.address, port }))
-  const states = await portsSeenFrom(host, ports)
+  const states = await probePorts(host, ports)
   const taken = ports.filter((_, at) => states[at] === 'open').map(({ port }) => port)
   const text = `Another process listens on port ${taken.join(' and ')} of ${host.name}, such as an etcd that was started by hand. Find it with ss -ltnp, and end it.`
   return taken.length === 0 ? [] : [breaking('port', text)]
@@ -174,7 +174,7 @@ async function missingAddress(
   line: string,
 ): Promise<readonly Obstacle[]> {
   const address = /listen tcp (\S+:\d+):/.exec(line)?.[1] ?? `${bracketed(layout.address)}:${layout.peerPort}`
-  const [failed] = await notBindable(host, layout.binDir, [address])
+  const [failed] = await findUnbindable(host, layout.binDir, [address])
   const text = `${host.name} still cannot listen on ${address}. Give it that address, or correct the listen URLs. If it has a new address for good, use etcd-readdress.`
   return failed === undefined || failed.why.includes('already in use') ? [] : [breaking('address', text)]
 }

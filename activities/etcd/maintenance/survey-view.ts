@@ -146,14 +146,14 @@ export const surveyed = z.strictObject({
   ),
 })
 
-export type HostSeen = z.output<typeof hostSeen>
-export type Way = z.output<typeof way>
+export type SurveyedHost = z.output<typeof hostSeen>
+export type NetworkPath = z.output<typeof way>
 export type DatabaseSeen = z.output<typeof databaseSeen>
 export type CertificateSeen = z.output<typeof certificate>
 export type Obstacle = z.output<typeof obstacle>
-export type Move = z.output<typeof move>
+export type SurveyedMove = z.output<typeof move>
 export type NextStep = z.output<typeof next>
-export type Survey = z.output<typeof surveyed>
+export type ClusterSurvey = z.output<typeof surveyed>
 
 /** The trouble of a member whose etcd runs. Each field has sentences, or is "". */
 export interface Running {
@@ -169,15 +169,15 @@ export interface Running {
 /** The facts for advice and report. */
 export interface Surveyed {
   readonly cluster: string
-  readonly etcd: Survey['etcd']
-  readonly hosts: readonly HostSeen[]
-  readonly ways: readonly Way[]
+  readonly etcd: ClusterSurvey['etcd']
+  readonly hosts: readonly SurveyedHost[]
+  readonly ways: readonly NetworkPath[]
   readonly databases: readonly DatabaseSeen[]
   /** The worker's own. */
   readonly certificates: readonly CertificateSeen[]
   /** What the members and their hosts show together. */
   readonly quorum: Pick<QuorumVerdict, 'lost' | 'why' | 'recoverable'> & { readonly voters?: number }
-  readonly moves: readonly Move[]
+  readonly moves: readonly SurveyedMove[]
   /** Hosts on which a kubelet runs a control plane, and those on which a run has stopped it. */
   readonly controlPlane: { readonly planes: readonly string[]; readonly stopped: readonly string[] }
   /** True if the database is full and is known to have no old revisions left. */

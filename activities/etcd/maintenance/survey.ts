@@ -21,15 +21,15 @@ import { awaitRestarts } from './survey-restart.ts'
 import { examineRunning } from './survey-running.ts'
 import { examineStart } from './survey-start.ts'
 import { defaultWorthBytes, worthDefragmenting } from './fragmentation.ts'
-import { quotaBytesOf } from './quota.ts'
+import { readQuotaBytes } from './quota.ts'
 import { adviceFor } from './survey-advice.ts'
 import { certificateSeen, surveyHost } from './survey-host.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './survey-report.ts'
 import {
   type CertificateSeen,
   type DatabaseSeen,
-  type HostSeen,
-  type Survey,
+  type SurveyedHost,
+  type ClusterSurvey,
   type Surveyed,
   surveyed,
 } from './survey-view.ts'
@@ -62,7 +62,7 @@ export const survey = defineAction({
   },
 })
 
-async function lookAtAll(context: ActionContext, cluster: Cluster, hash: boolean): Promise<Survey> {
+async function lookAtAll(context: ActionContext, cluster: Cluster, hash: boolean): Promise<ClusterSurvey> {
   const { name } = cluster
   const [members, hosts, own] = await Promise.all([
     lookAtMembers(context, cluster, hash),
@@ -171,7 +171,7 @@ async function isFullWithoutHistory(
 async function readdressedOf(
   context: ActionContext,
   cluster: Cluster,
-  hosts: readonly HostSeen[],
+  hosts: readonly SurveyedHost[],
 ): Promise<Surveyed['readdressed']> {
   const answering = hosts.filter(({ member, reachable }) => member !== '' && reachable)
   if (!answering.some(({ service }) => service === 'running')) return []
@@ -226,7 +226,7 @@ function databasesOf(context: ActionContext, cluster: Cluster, etcd: Inspection)
   const answering = etcd.members.filter(({ reachable }) => reachable)
   return Promise.all(
     answering.map(async (view) => {
-      const quotaBytes = await quotaBytesOf(context, cluster, view)
+      const quotaBytes = await readQuotaBytes(context, cluster, view)
       const { name: member, dbSizeBytes: sizeBytes, dbSizeInUseBytes: inUseBytes } = view
       const { worth } = worthDefragmenting({ sizeBytes, inUseBytes, quotaBytes, noSpace }, defaultWorthBytes)
       return { member, sizeBytes, inUseBytes, quotaBytes, worth }

@@ -42,7 +42,7 @@ function script({ start, stop, status, enable, disable }: ScriptService): Servic
  * Returns the state of etcd's service on a host. Throws `ActionError` if it is unknown, and `RefusedError` if the
  * kubelet runs etcd.
  */
-export async function serviceState(
+export async function readServiceState(
   host: RemoteHost,
   layout: Pick<EtcdLayout, 'service' | 'config'>,
 ): Promise<ServiceState> {

@@ -1,9 +1,9 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { type DataDirectories, dataDirectories } from '../host/data-directories.ts'
-import { portsSeenFrom, type PortState } from '../../host/inspect/ports.ts'
+import { type DataDirectories, readDataDirectories } from '../host/data-directories.ts'
+import { probePorts, type PortState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type ServiceState, serviceState } from './manager.ts'
+import { type ServiceState, readServiceState } from './manager.ts'
 
 /** The signs that etcd runs on a host. There are several, because each one can be wrong. */
 export interface ServiceFacts {
@@ -15,19 +15,19 @@ export interface ServiceFacts {
 }
 
 /** `directories` saves a command if the caller has just read them. */
-export async function serviceFacts(
+export async function readServiceFacts(
   host: RemoteHost,
   layout: EtcdLayout,
   directories?: DataDirectories,
 ): Promise<ServiceFacts> {
   const { address, clientAddress = address, clientPort, peerPort } = layout
   const [service, [client = 'unknown', peer = 'unknown'], { inPlace }] = await Promise.all([
-    serviceState(host, layout),
-    portsSeenFrom(host, [
+    readServiceState(host, layout),
+    probePorts(host, [
       { address: clientAddress, port: clientPort },
       { address, port: peerPort },
     ]),
-    directories ?? dataDirectories(host, layout),
+    directories ?? readDataDirectories(host, layout),
   ])
   return { service, clientPort: client, peerPort: peer, dataDir: inPlace ? openness[inPlace.open] : 'absent' }
 }

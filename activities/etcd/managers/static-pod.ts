@@ -1,5 +1,5 @@
 import type { EtcdLayout, StaticPodService } from '../../../dsl/inventory/inventory.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { isManifest, notWritten } from '../config/static-pod.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
@@ -30,8 +30,11 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
 }
 
 const command = (manifest: string, text: string): readonly string[] => [
-  ...['sh', '-c', `${manifestFunctions}${podEnd}${common}${text}`],
-  ...['static-pod', manifest],
+  'sh',
+  '-c',
+  `${manifestFunctions}${podEnd}${common}${text}`,
+  'static-pod',
+  manifest,
 ]
 
 /** Answers whether the pod on a host can be stopped and started, also after its fence is lifted. */
@@ -190,7 +193,7 @@ export async function refuseStaticPod(
   { config }: Pick<EtcdLayout, 'config'>,
 ): Promise<void> {
   if (config.format === 'manifest') return
-  const text = await textOnHost(host, config.path)
+  const text = await readTextOnHost(host, config.path)
   if (text !== undefined && isManifest(text))
     throw new RefusedError(`${config.path} on ${host.name}: ${notWritten}`, {
       precondition: 'service-manager-right',

@@ -8,7 +8,11 @@ import type { ServiceManager } from './service-manager.ts'
  */
 export function supervise({ directory }: SuperviseService): ServiceManager {
   const run = (text: string, ...more: readonly string[]) => [
-    ...['sh', '-c', `${common}${text}`, 'supervise', directory],
+    'sh',
+    '-c',
+    `${common}${text}`,
+    'supervise',
+    directory,
     ...more,
   ]
   return {

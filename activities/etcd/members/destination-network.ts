@@ -4,11 +4,11 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { whileListening } from '../../host/inspect/listener.ts'
-import { type Port, portsSeenFrom } from '../../host/inspect/ports.ts'
+import { type Port, probePorts } from '../../host/inspect/ports.ts'
 import type { Destination } from './judge-destination.ts'
 
 /** Tries the peer ports of all other members from the new host, and its peer port from their hosts. */
-export async function connections(
+export async function checkConnections(
   cluster: Cluster,
   { to, peers }: { readonly to: string; readonly peers: readonly string[] },
   listener: 'test' | 'old member' | 'none',
@@ -18,7 +18,7 @@ export async function connections(
     address: layoutOn(cluster, peer).address,
     port: layoutOn(cluster, peer).peerPort,
   }))
-  const out = await portsSeenFrom(context.host(to), ports)
+  const out = await probePorts(context.host(to), ports)
   const look = listener === 'test' ? connectionsBack : connectionsToOldMember
   const back = listener === 'none' ? undefined : await look(peers, to, layoutOn(cluster, to), context)
   return {
@@ -48,7 +48,7 @@ async function connectionsToOldMember(
   context: ActionContext,
 ) {
   const at = { address: there.address, port: there.peerPort }
-  const listens = async () => (await portsSeenFrom(context.host(to), [at]))[0] === 'open'
+  const listens = async () => (await probePorts(context.host(to), [at]))[0] === 'open'
   if (!(await listens())) return undefined
   const back = await connectionsTo(at, peers, context)
   return (await listens()) ? { back } : undefined
@@ -57,7 +57,7 @@ async function connectionsToOldMember(
 const connectionsTo = (at: Port, peers: readonly string[], context: ActionContext) =>
   Promise.all(
     peers.map(async (peer) => {
-      const [state = 'unknown'] = await portsSeenFrom(context.host(peer), [at])
+      const [state = 'unknown'] = await probePorts(context.host(peer), [at])
       return { peer, state }
     }),
   )

@@ -1,20 +1,20 @@
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { outlookOf } from '../upgrade/match.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readMatchOutlook } from '../upgrade/match.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
 import { logApart, whyNotAlike } from '../../host/files/names.ts'
 import { attempt } from '../../common/failure.ts'
-import { clockOffset, diskUsage, hostFacts } from '../host/facts.ts'
-import { portsSeenFrom } from '../../host/inspect/ports.ts'
+import { measureClockOffset, readDiskUsage, readHostFacts } from '../host/facts.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { clusterNamed, hostOfMember, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readMember } from '../config/settings-on-host.ts'
-import { connections } from './destination-network.ts'
+import { checkConnections } from './destination-network.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
-import { serviceState } from '../managers/manager.ts'
+import { readServiceState } from '../managers/manager.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
 import { hostsOf } from '../client/pool.ts'
 
@@ -83,7 +83,9 @@ export const destinationCheck = defineAction({
     const [destination, silent, outlook] = await Promise.all([
       gather(cluster, { member, from, to: asked.host, peers, joining, replacing }, context),
       asked.joining ? [] : silentOf(cluster, others, context),
-      asked.matching ? outlookOf(context, { cluster: cluster.name, host: asked.host, from }) : undefined,
+      asked.matching
+        ? readMatchOutlook(context, { cluster: cluster.name, host: asked.host, from })
+        : undefined,
     ])
     const problems = judgeDestination({
       ...destination,
@@ -153,23 +155,23 @@ async function gather(
   const { address, clientAddress = address, clientPort, peerPort } = there
   const [facts, sourceFacts, dataBytes, dirs, ports, ownClock, sourceClock, sourceMember] = await Promise.all(
     [
-      hostFacts(target, there),
-      hostFacts(source, here),
-      diskUsage(source, here.dataDir),
-      dataDirectories(target, there),
-      portsSeenFrom(target, [
+      readHostFacts(target, there),
+      readHostFacts(source, here),
+      readDiskUsage(source, here.dataDir),
+      readDataDirectories(target, there),
+      probePorts(target, [
         { address: clientAddress, port: clientPort },
         { address, port: peerPort },
       ]),
-      clockOffset(target),
-      clockOffset(source),
+      measureClockOffset(target),
+      measureClockOffset(source),
       readMember(source, here),
     ],
   )
   const hasEtcd = facts.etcd !== undefined
   // An etcd in a crash loop takes its ports again at any moment.
   const hasOldMember =
-    replacing && (dirs.inPlace?.open === 'yes' || (await serviceState(target, there)) !== 'stopped')
+    replacing && (dirs.inPlace?.open === 'yes' || (await readServiceState(target, there)) !== 'stopped')
   const canListen = hasEtcd && !hasOldMember && ports.every((state) => state === 'closed')
   const listener = hasOldMember ? 'old member' : hasEtcd && ports[1] === 'closed' ? 'test' : 'none'
   const unlike = whyNotAlike({ host: from, place: here }, { host: to, place: there })
@@ -192,7 +194,7 @@ async function gather(
     certificates: obstacles.certificates,
     clockSkewMs: ownClock.ms - sourceClock.ms,
     clockWithinMs: Math.ceil(ownClock.withinMs + sourceClock.withinMs),
-    ways: await connections(cluster, { to, peers }, listener, context),
+    ways: await checkConnections(cluster, { to, peers }, listener, context),
   }
 }
 
@@ -206,8 +208,8 @@ async function logRoom(from: Located, to: Located): Promise<Pick<Destination, 'l
   const [source, path] = [logApart(from.layout), logApart(to.layout)]
   if (source === undefined || path === undefined) return {}
   const [bytes, { freeBytes, parent }] = await Promise.all([
-    diskUsage(from.host, source),
-    hostFacts(to.host, { ...to.layout, dataDir: path }),
+    readDiskUsage(from.host, source),
+    readHostFacts(to.host, { ...to.layout, dataDir: path }),
   ])
   return { log: { path, bytes, freeBytes, parent } }
 }

@@ -62,13 +62,13 @@ export const downgrade = defineAction({
   },
 })
 
-interface Asked {
+interface DowngradeRequest {
   readonly cluster: string
   readonly action: 'validate' | 'enable' | 'cancel'
   readonly version: string
 }
 
-async function plannedDowngrade({ cluster, action, version }: Asked, context: ActionContext) {
+async function plannedDowngrade({ cluster, action, version }: DowngradeRequest, context: ActionContext) {
   if (action !== 'cancel' && version === '')
     throw new RefusedError(`The action "${action}" needs a version.`, { precondition: 'downgrade-possible' })
   const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`

@@ -15,14 +15,12 @@ const facts: HostFacts = {
 }
 const nothing: readonly string[] = []
 const layout: EtcdLayout = {
-  ...{
-    scheme: 'http',
-    address: '10.0.0.4',
-    clientPort: 2379,
-    peerPort: 2380,
-    dataDir: '/data',
-    binDir: '/bin',
-  },
+  scheme: 'http',
+  address: '10.0.0.4',
+  clientPort: 2379,
+  peerPort: 2380,
+  dataDir: '/data',
+  binDir: '/bin',
   service: {
     manager: 'script',
     start: nothing,

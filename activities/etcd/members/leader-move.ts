@@ -27,7 +27,7 @@ export const leaderMove = defineAction({
       .describe('True if this step has moved the leadership; false if another member was already the leader'),
   }),
   example: { cluster: 'demo', from: 'etcd-1' },
-  foresees: ({ from }, model) => (model.leader === from ? leaderMoved(model, '') : model),
+  predict: ({ from }, model) => (model.leader === from ? leaderMoved(model, '') : model),
   preconditions: [
     {
       name: 'successor-exists',

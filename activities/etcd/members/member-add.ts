@@ -11,8 +11,8 @@ import { newPeerUrl } from '../config/member-urls.ts'
 import { guardAddition } from '../guard/guard.ts'
 import {
   changeMembership,
-  leadingEndpoint,
-  membershipNow,
+  findLeaderEndpoint,
+  readMembershipNow,
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
@@ -49,8 +49,8 @@ export const memberAdd = defineAction({
   }),
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 120_000,
-  takes: ({ cluster }) => ({ cluster, by: 'member' }),
-  foresees: ({ member: name, host, learner }, model) => memberAdded(model, { name, host, learner }),
+  copiesData: ({ cluster }) => ({ cluster, by: 'member' }),
+  predict: ({ member: name, host, learner }, model) => memberAdded(model, { name, host, learner }),
   preconditions: [
     {
       name: 'member-addable',
@@ -94,7 +94,7 @@ async function plannedAddition(
 ) {
   const voices = voicesBut(context, cluster, member)
   const layout = layoutOn(voices.cluster, host)
-  const before = (await membershipNow(voices)).members
+  const before = (await readMembershipNow(voices)).members
   const ofPeers = before.flatMap((other) => other.peerUrls)
   // The member has no name before its start, so one of its URLs must tell its host.
   const tellsHost = hostOfPeer(voices.cluster, { peerUrls: [...peerUrls] }) === host
@@ -135,7 +135,7 @@ async function addedBy(voices: Voices, { urls, learner }: Wanted) {
   return changeMembership({
     what: `adding ${urls.join(', ')}`,
     voices,
-    send: async (options) => (await leadingEndpoint(voices)).addMember(urls, learner, options),
+    send: async (options) => (await findLeaderEndpoint(voices)).addMember(urls, learner, options),
     found: ({ members }) => {
       const added = members.find(
         ({ name, peerUrls, isLearner }) =>

@@ -5,8 +5,8 @@ import { reachedBy, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { dataDirectories } from '../host/data-directories.ts'
-import { type ServiceFacts, serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
+import { type ServiceFacts, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { EtcdError } from '../client/errors.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { type Inspection, yesNoUnknown } from '../inspect/inspection.ts'
@@ -97,7 +97,7 @@ export function whyOwnWrites(
 }
 
 /** The state of etcd on the member's own host, or the error if the host does not answer. */
-export type OwnHost =
+export type StateOnHost =
   | { readonly kind: 'answers'; readonly facts: ServiceFacts }
   | { readonly kind: 'silent'; readonly why: string }
 
@@ -106,7 +106,7 @@ export interface DownFacts {
   readonly host: string
   readonly answers: boolean
   readonly stray: boolean
-  readonly own: OwnHost
+  readonly own: StateOnHost
   readonly reachedFrom: readonly string[]
 }
 
@@ -159,10 +159,10 @@ async function lookOnHost(
   context: ActionContext,
   name: string,
   layout: EtcdLayout,
-): Promise<{ readonly own: OwnHost; readonly dataOf?: string | undefined }> {
+): Promise<{ readonly own: StateOnHost; readonly dataOf?: string | undefined }> {
   try {
-    const directories = await dataDirectories(context.host(name), layout)
-    const facts = await serviceFacts(context.host(name), layout, directories)
+    const directories = await readDataDirectories(context.host(name), layout)
+    const facts = await readServiceFacts(context.host(name), layout, directories)
     return { own: { kind: 'answers', facts }, dataOf: directories.inPlace?.identity?.clusterId }
   } catch (error) {
     return { own: { kind: 'silent', why: whyNoAnswer(error) } }

@@ -3,7 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
 import { withData } from '../inspect/judge-data.ts'
-import { logsElsewhere } from '../config/logs-elsewhere.ts'
+import { findLogsElsewhere } from '../config/logs-elsewhere.ts'
 import { planMembers } from './plan-members.ts'
 
 const names = z.array(z.string()).default([])
@@ -56,7 +56,7 @@ export const memberPlan = defineAction({
     const { steps, problems, voters, margin, lowest } = plan
     const hosts = new Set(steps.flatMap(({ from }) => (from === '' ? [] : [from])))
     return {
-      problems: [...problems, ...(await logsElsewhere(context, cluster, [...hosts]))],
+      problems: [...problems, ...(await findLogsElsewhere(context, cluster, [...hosts]))],
       steps: steps.map((step) => ({ ...step })),
       voters,
       margin,

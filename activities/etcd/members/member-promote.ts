@@ -5,15 +5,15 @@ import { defineAction } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
-import type { EtcdMember, MemberStatus } from '../client/answers.ts'
+import type { EtcdMember, EndpointStatus } from '../client/answers.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { guardPromotion } from '../guard/guard.ts'
 import {
   changeMembership,
-  leadingEndpoint,
+  findLeaderEndpoint,
   memberMeant,
-  membershipNow,
+  readMembershipNow,
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
@@ -43,7 +43,7 @@ export const memberPromote = defineAction({
   }),
   example: { cluster: 'demo', member: 'etcd-4', maxLag: 100 },
   timeoutMs: 6 * 60 * 60_000,
-  foresees: ({ member }, model) => memberPromoted(model, member),
+  predict: ({ member }, model) => memberPromoted(model, member),
   preconditions: [
     {
       name: 'learner-host-known',
@@ -52,7 +52,7 @@ export const memberPromote = defineAction({
       ...ofTheMembership,
       check: async ({ cluster, member, id }, context) => {
         const voices = voicesBut(context, cluster, member)
-        const entry = memberMeant((await membershipNow(voices)).members, member, id)
+        const entry = memberMeant((await readMembershipNow(voices)).members, member, id)
         return entry?.isLearner && hostOfPeer(voices.cluster, entry) === undefined
           ? no(onNoHost(member, entry))
           : yes
@@ -87,7 +87,7 @@ interface Learner {
  * start.
  */
 async function entryOf({ voices, name, id }: Learner): Promise<EtcdMember | undefined> {
-  const entry = memberMeant((await membershipNow(voices)).members, name, id)
+  const entry = memberMeant((await readMembershipNow(voices)).members, name, id)
   return entry?.name === name ? entry : undefined
 }
 
@@ -111,7 +111,7 @@ async function promote({ voices, name }: Learner, { id }: EtcdMember): Promise<v
   await changeMembership({
     what: `the promotion of ${name}`,
     voices,
-    send: async (options) => (await leadingEndpoint(voices)).promoteMember(id, options),
+    send: async (options) => (await findLeaderEndpoint(voices)).promoteMember(id, options),
     found: ({ members }) =>
       members.some((member) => member.id === id && !member.isLearner) ? true : undefined,
   })
@@ -160,11 +160,11 @@ async function orWhy<Value>(
   }
 }
 
-async function leadingStatus({ voices }: Learner): Promise<MemberStatus> {
-  return (await leadingEndpoint(voices)).status({ signal: voices.context.signal })
+async function leadingStatus({ voices }: Learner): Promise<EndpointStatus> {
+  return (await findLeaderEndpoint(voices)).status({ signal: voices.context.signal })
 }
 
-function ownStatus({ voices, name }: Learner, entry: EtcdMember): Promise<MemberStatus> {
+function ownStatus({ voices, name }: Learner, entry: EtcdMember): Promise<EndpointStatus> {
   const { cluster, context } = voices
   const host = hostOfPeer(cluster, entry)
   if (host !== undefined)
@@ -175,7 +175,7 @@ function ownStatus({ voices, name }: Learner, entry: EtcdMember): Promise<Member
 const onNoHost = (name: string, { peerUrls }: EtcdMember): string =>
   `No host in the inventory has the peer URL of ${name} (${peerUrls.join(', ')}), so Quorate cannot check the member. Add its host under spares.`
 
-function judged(entry: EtcdMember, own: MemberStatus, leading: MemberStatus): Look {
+function judged(entry: EtcdMember, own: EndpointStatus, leading: EndpointStatus): Look {
   if (own.memberId !== entry.id) return { kind: 'silent', why: `member ${own.memberId} answers instead` }
   if (own.leader === '0') return { kind: 'silent', why: 'it sees no leader' }
   return {

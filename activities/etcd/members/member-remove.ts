@@ -8,8 +8,8 @@ import { ifAnswered } from '../client/errors.ts'
 import { nameOrId } from '../client/membership.ts'
 import {
   changeMembership,
-  leadingEndpoint,
-  membershipNow,
+  findLeaderEndpoint,
+  readMembershipNow,
   memberMeant,
   type Voices,
   voicesBut,
@@ -46,10 +46,10 @@ export const memberRemove = defineAction({
   example: { cluster: 'demo', member: 'etcd-2', id: '8e9e05c52164694d' },
   timeoutMs: 120_000,
   disrupts: ({ cluster, member, id, margin }) => ({ cluster, removes: { member, id, margin } }),
-  foresees: ({ member }, model) => memberGone(model, member),
+  predict: ({ member }, model) => memberGone(model, member),
   run: async ({ cluster, member, id }, context) => {
     const voices = voicesBut(context, cluster, member)
-    const { members } = await membershipNow(voices)
+    const { members } = await readMembershipNow(voices)
     const entry = memberMeant(members, member, id)
     if (!entry) return { id, removed: false, peerUrls: [], members: members.map(nameOrId).toSorted() }
     await handOver(voices, entry, members)
@@ -77,8 +77,7 @@ export const memberWithdraw = defineAction({
     removed: z.boolean().describe('True if this step has removed it; false if it was already removed'),
   }),
   example: { cluster: 'demo', id: '8e9e05c52164694d' },
-  foresees: ({ id }, model) =>
-    memberGone(model, model.members.find((member) => member.id === id)?.name ?? ''),
+  predict: ({ id }, model) => memberGone(model, model.members.find((member) => member.id === id)?.name ?? ''),
   timeoutMs: 120_000,
   preconditions: [
     {
@@ -103,7 +102,7 @@ export const memberWithdraw = defineAction({
 })
 
 async function entryWith(voices: Voices, id: string): Promise<EtcdMember | undefined> {
-  return (await membershipNow(voices)).members.find((member) => member.id === id)
+  return (await readMembershipNow(voices)).members.find((member) => member.id === id)
 }
 
 const votes = ({ isLearner, name }: EtcdMember): boolean => !isLearner && name !== ''
@@ -141,7 +140,7 @@ function without(voices: Voices, { id, name }: EtcdMember): Promise<Membership['
   return changeMembership({
     what: `the removal of ${name || id}`,
     voices,
-    send: async (options) => (await leadingEndpoint(voices)).removeMember(id, options),
+    send: async (options) => (await findLeaderEndpoint(voices)).removeMember(id, options),
     found: ({ members }) => (members.some((member) => member.id === id) ? undefined : members),
   })
 }

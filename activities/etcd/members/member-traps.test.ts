@@ -120,9 +120,20 @@ test('the data of a removed member: etcd exits, often with exit code 0', async (
   const ended = spawnSync(
     program,
     [
-      ...['--name', 'c', '--data-dir', layout?.dataDir ?? '', '--initial-cluster', `c=${peer}`],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+      '--name',
+      'c',
+      '--data-dir',
+      layout?.dataDir ?? '',
+      '--initial-cluster',
+      `c=${peer}`,
+      '--listen-client-urls',
+      client,
+      '--advertise-client-urls',
+      client,
+      '--listen-peer-urls',
+      peer,
+      '--initial-advertise-peer-urls',
+      peer,
     ],
     { encoding: 'utf8', timeout: 30_000 },
   )

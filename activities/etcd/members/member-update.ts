@@ -8,13 +8,13 @@ import { hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { until } from '../../common/until.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
-import { everyMembership, hostOfPeer } from '../client/membership.ts'
+import { readEveryMembership, hostOfPeer } from '../client/membership.ts'
 import { hasFix } from '../client/versions.ts'
 import { movedMemberUrls } from '../config/member-urls.ts'
 import {
   changeMembership,
-  leadingEndpoint,
-  membershipNow,
+  findLeaderEndpoint,
+  readMembershipNow,
   type Voices,
   voicesBut,
 } from '../guard/member-change.ts'
@@ -49,7 +49,7 @@ export const memberUpdate = defineAction({
     before: z.array(z.string()).describe('Its peer URLs before this step'),
   }),
   example: { cluster: 'demo', member: 'etcd-1', host: 'host-4' },
-  foresees: ({ member, host }, model) => memberMoved(model, member, host),
+  predict: ({ member, host }, model) => memberMoved(model, member, host),
   preconditions: [
     {
       name: 'peer-urls-free',
@@ -75,7 +75,7 @@ export const memberUpdate = defineAction({
     await changeMembership({
       what: `changing the peer URL of ${member} to ${urls.join(', ')}`,
       voices,
-      send: async (options) => (await leadingEndpoint(voices)).updateMember(entry.id, urls, options),
+      send: async (options) => (await findLeaderEndpoint(voices)).updateMember(entry.id, urls, options),
       found: (membership) => (hasUrls(membership) ? true : undefined),
     })
     await seenByAll(voices, hasUrls, `${member} got the peer URL ${urls.join(', ')}`)
@@ -101,7 +101,7 @@ async function plannedUpdate(asked: Update, context: ActionContext): Promise<Pla
   const voices = voicesBut(context, name, member)
   hostOfMember(voices.cluster, member)
   layoutOn(voices.cluster, asked.host)
-  const { members } = await membershipNow(voices)
+  const { members } = await readMembershipNow(voices)
   const entry = members.find((each) => each.name === member)
   if (!entry) {
     const known = members.map((each) => each.name || '(not started)').join(', ')
@@ -160,7 +160,7 @@ async function seenByAll(
 ): Promise<void> {
   const { signal } = context
   const agreed = async () => {
-    const lists = await everyMembership(context.cluster(cluster.name), hosts, { signal })
+    const lists = await readEveryMembership(context.cluster(cluster.name), hosts, { signal })
     return lists.length > 0 && lists.every(shows) ? true : undefined
   }
   await until(agreed, {

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
-import { type Asked, planMembers } from './plan-members.ts'
+import { type MembershipRequest, planMembers } from './plan-members.ts'
 
 /** `v` a voter, `L` the leader, `d` a dead voter, `l` a learner; on hosts h1, h2, …; the spares are s1, s2, …. */
 function seen(kinds: string): Inspection {
@@ -11,7 +11,9 @@ function seen(kinds: string): Inspection {
   const alive = members.filter(({ healthy, isLearner }) => healthy && !isLearner).length
   return {
     clusterId: 'c',
-    ...{ quorumLives: alive >= quorumOf(voters) ? 'yes' : 'no', quorumWhy: '', strays: [] },
+    quorumLives: alive >= quorumOf(voters) ? 'yes' : 'no',
+    quorumWhy: '',
+    strays: [],
     voters,
     quorum: quorumOf(voters),
     margin: alive - quorumOf(voters),
@@ -22,13 +24,11 @@ function seen(kinds: string): Inspection {
     hash: '',
     hashedRevision: 1,
     differing: [],
-    ...{
-      revision: 1,
-      version: '3.6.16',
-      newestVersion: '3.6.16',
-      clusterVersion: '3.6.0',
-      storageVersion: '3.6.0',
-    },
+    revision: 1,
+    version: '3.6.16',
+    newestVersion: '3.6.16',
+    clusterVersion: '3.6.0',
+    storageVersion: '3.6.0',
     downgradeTo: '',
     skew: 0,
     maxLag: 0,
@@ -47,24 +47,20 @@ function view(number: number, kind: string): MemberView {
   const [name, host] = [`etcd-${number}`, `h${number}`]
   const healthy = kind === 'v' || kind === 'L'
   return {
-    ...{
-      name,
-      id: String(number),
-      host,
-      peerHost: host,
-      reachable: healthy,
-      serves: healthy ? 'yes' : 'no',
-      stray: false,
-      healthy,
-      why: healthy ? '' : `${name} is ${kind}`,
-    },
-    ...{
-      isLeader: kind === 'L',
-      isLearner: kind === 'l',
-      version: '3.6.16',
-      clusterVersion: '',
-      storageVersion: '',
-    },
+    name,
+    id: String(number),
+    host,
+    peerHost: host,
+    reachable: healthy,
+    serves: healthy ? 'yes' : 'no',
+    stray: false,
+    healthy,
+    why: healthy ? '' : `${name} is ${kind}`,
+    isLeader: kind === 'L',
+    isLearner: kind === 'l',
+    version: '3.6.16',
+    clusterVersion: '',
+    storageVersion: '',
     downgradeTo: '',
     peerUrls: [],
     clientUrls: [],
@@ -101,7 +97,7 @@ function cluster(kinds: string): Cluster {
   }
 }
 
-const plan = (kinds: string, asked: Partial<Asked> & Pick<Asked, 'change'>) =>
+const plan = (kinds: string, asked: Partial<MembershipRequest> & Pick<MembershipRequest, 'change'>) =>
   planMembers(cluster(kinds), seen(kinds), {
     members: [],
     hosts: [],
@@ -173,7 +169,7 @@ describe('expand', () => {
 })
 
 describe('shrink', () => {
-  test.each<[string, string, Partial<Asked>, readonly string[]]>([
+  test.each<[string, string, Partial<MembershipRequest>, readonly string[]]>([
     ['five to three: followers from the last name on', 'Lvvvv', { size: 3 }, ['etcd-4', 'etcd-5']],
     ['five to three: the dead one first', 'Ldvvv', { size: 3 }, ['etcd-2', 'etcd-5']],
     ['three to one: the leader stays', 'vvL', { size: 1 }, ['etcd-1', 'etcd-2']],
@@ -282,11 +278,18 @@ describe('move', () => {
 test('a new member is named after its host if the names are no series', () => {
   const given = cluster('Lvv')
   const renamed = { ...given, members: { first: 'h1', second: 'h2', third: 'h3' } }
-  const asked: Asked = { change: 'expand', members: [], hosts: ['s1'], names: [], size: 0, even: true }
+  const asked: MembershipRequest = {
+    change: 'expand',
+    members: [],
+    hosts: ['s1'],
+    names: [],
+    size: 0,
+    even: true,
+  }
   expect(planMembers(renamed, seen(''), asked).steps[0]?.name).toBe('s1')
 })
 
-test.each<[string, string, Partial<Asked>]>([
+test.each<[string, string, Partial<MembershipRequest>]>([
   ['added', 'Lvv', { change: 'expand', even: true }],
   ['put in the place of a dead one', 'Lvd', { change: 'replace', members: ['etcd-3'] }],
 ])('a member in a static pod is named after its host when it is %s', (_what, kinds, more) => {
@@ -295,7 +298,7 @@ test.each<[string, string, Partial<Asked>]>([
   if (s1 === undefined) throw new Error('no s1')
   const manifest = '/etc/kubernetes/manifests/etcd.yaml'
   const etcd = { ...given.etcd, s1: { ...s1, service: { manager: 'static-pod', manifest } as const } }
-  const asked: Asked = {
+  const asked: MembershipRequest = {
     change: 'expand',
     members: [],
     hosts: ['s1'],

@@ -3,14 +3,14 @@ import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import {
   quorumSeats,
-  type Seat,
+  type CountedMember,
   type Standing,
   standingOf,
   standingText,
   whyNotAdd,
 } from '../guard/projected-quorum.ts'
 
-export interface Asked {
+export interface MembershipRequest {
   readonly change: 'expand' | 'shrink' | 'replace' | 'move'
   readonly members: readonly string[]
   readonly hosts: readonly string[]
@@ -20,7 +20,7 @@ export interface Asked {
   readonly even: boolean
 }
 
-export interface PlannedStep {
+export interface PlannedMemberChange {
   readonly member: string
   readonly name: string
   readonly from: string
@@ -33,7 +33,7 @@ export interface PlannedStep {
 
 export interface MemberPlan {
   readonly problems: readonly string[]
-  readonly steps: readonly PlannedStep[]
+  readonly steps: readonly PlannedMemberChange[]
   readonly voters: number
   readonly margin: number
   readonly lowest: number
@@ -43,7 +43,7 @@ export interface MemberPlan {
  * Plans the order in which members are added, removed, replaced or moved, and the margin after each step. A plan with
  * problems must not be carried out. Pure.
  */
-export function planMembers(cluster: Cluster, seen: Inspection, asked: Asked): MemberPlan {
+export function planMembers(cluster: Cluster, seen: Inspection, asked: MembershipRequest): MemberPlan {
   const todo = todoFor(cluster, seen, asked)
   const { steps, standing, lowest } = walk(seen, asked.change, todo)
   const problems = [
@@ -57,13 +57,13 @@ export function planMembers(cluster: Cluster, seen: Inspection, asked: Asked): M
 }
 
 /** The change of one member. */
-interface Turn {
+interface MemberChange {
   readonly view?: MemberView
   readonly name: string
   readonly host: string
 }
 
-function todoFor(cluster: Cluster, seen: Inspection, asked: Asked): readonly Turn[] {
+function todoFor(cluster: Cluster, seen: Inspection, asked: MembershipRequest): readonly MemberChange[] {
   const views = asked.members.map((member) => seen.byName[member])
   switch (asked.change) {
     case 'expand':
@@ -93,7 +93,7 @@ function nameAfter(
   cluster: Cluster,
   { name, healthy, host: from }: MemberView,
   host: string,
-  change: Asked['change'],
+  change: MembershipRequest['change'],
 ): string {
   if (change === 'move' || from === host) return name
   return healthy || isNamedAfterHost(cluster, host) ? host : name
@@ -107,7 +107,7 @@ const isNamedAfterHost = ({ etcd }: Cluster, host: string): boolean =>
  * Orders the changes: dead members first, because they weaken the quorum; the leader last, so that it changes only
  * once.
  */
-function inOrder(turns: readonly (Turn & { readonly view: MemberView })[]): readonly Turn[] {
+function inOrder(turns: readonly (MemberChange & { readonly view: MemberView })[]): readonly MemberChange[] {
   return turns.toSorted((a, b) => rank(a.view) - rank(b.view) || (a.view.name < b.view.name ? -1 : 1))
 }
 
@@ -142,11 +142,11 @@ function nextName(cluster: Cluster, seen: Inspection, host: string, at: number):
   return `${stem}${highest + 1 + at}`
 }
 
-function walk(seen: Inspection, change: Asked['change'], todo: readonly Turn[]) {
+function walk(seen: Inspection, change: MembershipRequest['change'], todo: readonly MemberChange[]) {
   let seats = quorumSeats(seen.members)
   let standing = standingOf(seats)
   let lowest = standing.margin
-  const to = (next: readonly Seat[]) => {
+  const to = (next: readonly CountedMember[]) => {
     seats = next
     standing = standingOf(seats)
     lowest = Math.min(lowest, standing.margin)
@@ -157,7 +157,7 @@ function walk(seen: Inspection, change: Asked['change'], todo: readonly Turn[]) 
   const dead = change === 'replace' ? todo.filter(({ view }) => view && !view.healthy) : []
   for (const { view } of dead) if (view) without(view)
 
-  const steps = todo.map((turn): PlannedStep => {
+  const steps = todo.map((turn): PlannedMemberChange => {
     const { view, name, host } = turn
     const before = standing.voters
     if (change === 'move') lowest = Math.min(lowest, standing.margin - 1)
@@ -183,7 +183,7 @@ function walk(seen: Inspection, change: Asked['change'], todo: readonly Turn[]) 
   return { steps, standing, lowest }
 }
 
-function wordsFor(change: Asked['change'], { view, name, host }: Turn): string {
+function wordsFor(change: MembershipRequest['change'], { view, name, host }: MemberChange): string {
   if (!view) return `add ${name} on ${host}`
   const who = `${view.name}${stateText(view)}`
   if (change === 'shrink') return `remove ${who} from ${view.host}`
@@ -205,7 +205,11 @@ function left(standing: Standing): string {
 }
 
 /** Returns the problems of the cluster that prevent any change. */
-function foundations(seen: Inspection, { change }: Asked, todo: readonly Turn[]): readonly string[] {
+function foundations(
+  seen: Inspection,
+  { change }: MembershipRequest,
+  todo: readonly MemberChange[],
+): readonly string[] {
   const touched = new Set(todo.map(({ view }) => view?.name))
   const coming = new Set(todo.map(({ host }) => host))
   const isLeftover = ({ name, peerHost }: MemberView) => name.startsWith('(') && coming.has(peerHost)
@@ -261,7 +265,11 @@ function stalled({ members, margin }: Inspection): readonly string[] {
   ]
 }
 
-function unknownNames(cluster: Cluster, seen: Inspection, { members, hosts }: Asked): readonly string[] {
+function unknownNames(
+  cluster: Cluster,
+  seen: Inspection,
+  { members, hosts }: MembershipRequest,
+): readonly string[] {
   const known = Object.keys(seen.byName)
   return [
     ...members
@@ -284,8 +292,8 @@ function twice(names: readonly string[]): readonly string[] {
 
 function hostProblems(
   { members }: Cluster,
-  { change, members: named, hosts }: Asked,
-  todo: readonly Turn[],
+  { change, members: named, hosts }: MembershipRequest,
+  todo: readonly MemberChange[],
 ): readonly string[] {
   const paired = change === 'replace' || change === 'move'
   const unequal = paired && named.length !== hosts.length
@@ -302,8 +310,8 @@ function hostProblems(
 
 function nameProblems(
   { members }: Inspection,
-  change: Asked['change'],
-  todo: readonly Turn[],
+  change: MembershipRequest['change'],
+  todo: readonly MemberChange[],
 ): readonly string[] {
   if (change === 'shrink' || change === 'move') return []
   const stays = members.filter(
@@ -317,7 +325,10 @@ function nameProblems(
   ]
 }
 
-function sizeProblems({ change, size, even, members }: Asked, { voters }: Standing): readonly string[] {
+function sizeProblems(
+  { change, size, even, members }: MembershipRequest,
+  { voters }: Standing,
+): readonly string[] {
   if (change === 'replace' || change === 'move') return []
   // A person who names the members to remove knows how many remain.
   const evenAllowed = even || (change === 'shrink' && size === 0 && members.length > 0)

@@ -6,7 +6,7 @@ import type { Json } from '../../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../../workflows/contract/ports.ts'
 import type { Environment } from '../../engine/action/environment.ts'
 import { ownHostsOf } from '../client/environment.ts'
-import { readingContext } from '../../engine/execute/reading-context.ts'
+import { createReadingContext } from '../../engine/execute/reading-context.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { etcdSystem } from '../system.ts'
 import { asJson } from '../../common/as-json.ts'
@@ -48,7 +48,9 @@ export async function monitorCluster(
       })
     : undefined
   const look = async () =>
-    (await readingContext({ ...environment, system: etcdSystem(pool) }, { run }, attempt.signal)).members(name)
+    (
+      await createReadingContext({ ...environment, system: etcdSystem(pool) }, { run }, attempt.signal)
+    ).members(name)
   const watching = watchMembers(look, attempt.signal, (latest) => (sight = latest))
   try {
     while (!attempt.signal.aborted) {

@@ -41,7 +41,7 @@ export function readAddresses(texts: readonly string[], { hosts, present }: Know
 }
 
 /** Changed settings by flag. */
-export type Settings = Readonly<Record<string, string>>
+export type ChangedSettings = Readonly<Record<string, string>>
 
 interface Readdressed {
   /** etcd's present settings on the host. */
@@ -56,7 +56,7 @@ interface Readdressed {
  * Returns the settings of etcd with the new address of its host. With `both`, etcd also listens on the former one. Settings
  * that stay as they are are left out. Pure.
  */
-export function readdressed({ present, former, next, all }: Readdressed, both = false): Settings {
+export function readdressed({ present, former, next, all }: Readdressed, both = false): ChangedSettings {
   const own = new Map([[former, both ? [next, former] : [next]]])
   const others = new Map([...all].map(([from, to]) => [from, [to]] as const))
   const changes = flags.flatMap(({ flag, of }) => {

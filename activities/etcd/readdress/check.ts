@@ -3,12 +3,12 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
-import { certificateCheck } from '../reconfigure/check.ts'
+import { checkNewCertificates } from '../reconfigure/check.ts'
 import { readAddresses, readdressed } from './addresses.ts'
-import { type Look, lookAtAddresses, type Places, placesAfter } from './look.ts'
-import { certificateNeed } from './member-certificates.ts'
-import { unreached } from './reach.ts'
-import { redirectObstacle } from './redirect.ts'
+import { type Look, lookAtAddresses, type ReaddressedCluster, placesAfter } from './look.ts'
+import { checkCertificateNeed } from './member-certificates.ts'
+import { findUnreachedAddresses } from './reach.ts'
+import { checkRedirect } from './redirect.ts'
 
 const byFlag = z.record(z.string(), z.string())
 
@@ -85,7 +85,9 @@ export const readdressCheck = defineAction({
       problems: [
         ...(leaving.length === 0 ? [nothing] : []),
         ...new Set(judged.flatMap(({ problems }) => problems)),
-        ...(asksPeers ? (await Promise.all(moving.map(({ host }) => unreached(there, host)))).flat() : []),
+        ...(asksPeers
+          ? (await Promise.all(moving.map(({ host }) => findUnreachedAddresses(there, host)))).flat()
+          : []),
         ...(asked.certificates === '' ? [] : await certificateProblems(there, asked.certificates)),
       ],
       members: judged.map((one) => one.member),
@@ -94,9 +96,9 @@ export const readdressCheck = defineAction({
   },
 })
 
-type Way = 'rolling' | 'together'
+type ReaddressMode = 'rolling' | 'together'
 
-function wayFor(asked: 'auto' | Way, moving: readonly Pick<Look, 'keeps'>[]): Way {
+function wayFor(asked: 'auto' | ReaddressMode, moving: readonly Pick<Look, 'keeps'>[]): ReaddressMode {
   if (asked !== 'auto') return asked
   return moving.every(({ keeps }) => keeps) ? 'rolling' : 'together'
 }
@@ -105,12 +107,12 @@ const nothing =
   'The members have these addresses already, so there is nothing to change. If the others may still call one by its former address, which only a running member can tell, write that address into the inventory and try again.'
 
 interface Plan {
-  readonly way: Way
+  readonly way: ReaddressMode
   readonly all: ReadonlyMap<string, string>
   readonly directory: string
 }
 
-async function judge(places: Places, look: Look, { way, all, directory }: Plan) {
+async function judge(places: ReaddressedCluster, look: Look, { way, all, directory }: Plan) {
   const { member: name, host, moves, former, address, leaves, present, keeps } = look
   const [remote, layout] = [places.host(host), layoutOn(places.cluster, host)]
   const of = { present, former: leaves, next: address, all }
@@ -122,10 +124,10 @@ async function judge(places: Places, look: Look, { way, all, directory }: Plan) 
   const addresses = [...new Set([former, address])]
   const need =
     directory === '' && layout.scheme === 'https'
-      ? await certificateNeed({ remote, layout, present, addresses })
+      ? await checkCertificateNeed({ remote, layout, present, addresses })
       : { source: directory === '' ? ('kept' as const) : ('given' as const), problems: [] }
   const obstacles = await writeObstacles(remote, layout, settings)
-  const redirect = way === 'together' && !isAlone ? await redirectObstacle(remote, all) : undefined
+  const redirect = way === 'together' && !isAlone ? await checkRedirect(remote, all) : undefined
   return {
     member: { ...member, certificates: need.source },
     problems: [
@@ -142,8 +144,8 @@ async function judge(places: Places, look: Look, { way, all, directory }: Plan) 
 }
 
 /** Checks the given certificates: they must be good for both addresses, and all members must trust each other. */
-async function certificateProblems({ context, cluster, after, host }: Places, directory: string) {
+async function certificateProblems({ context, cluster, after, host }: ReaddressedCluster, directory: string) {
   const there = { ...context, host }
-  const checks = [cluster, after].map((each) => certificateCheck(there, each, directory, () => ({})))
+  const checks = [cluster, after].map((each) => checkNewCertificates(there, each, directory, () => ({})))
   return new Set((await Promise.all(checks)).flatMap(({ problems }) => problems))
 }

@@ -4,13 +4,13 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { ifAnswered } from '../client/errors.ts'
-import { type PeerMember, peerMembership } from '../config/peer-membership.ts'
-import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { type PeerMember, readPeerMembership } from '../config/peer-membership.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { hostsOfUrls } from './addresses.ts'
 
 /** A cluster whose hosts get new addresses. */
-export interface Places {
+export interface ReaddressedCluster {
   readonly context: ActionContext
   readonly cluster: Cluster
   /** The cluster with the new addresses. */
@@ -23,7 +23,7 @@ export function placesAfter(
   context: ActionContext,
   cluster: Cluster,
   addresses: Readonly<Record<string, string>>,
-): Places {
+): ReaddressedCluster {
   const etcd = Object.entries(cluster.etcd).map(([host, layout]): [string, EtcdLayout] => [
     host,
     { ...layout, address: addresses[host] ?? layout.address },
@@ -53,7 +53,7 @@ export interface Look {
   readonly problems: readonly string[]
 }
 
-export async function lookAtAddresses(places: Places): Promise<readonly Look[]> {
+export async function lookAtAddresses(places: ReaddressedCluster): Promise<readonly Look[]> {
   const { cluster } = places
   const known = await knownAddresses(places)
   return Promise.all(
@@ -62,7 +62,7 @@ export async function lookAtAddresses(places: Places): Promise<readonly Look[]> 
 }
 
 async function lookAt(
-  { cluster, after, host: hostOf }: Places,
+  { cluster, after, host: hostOf }: ReaddressedCluster,
   member: string,
   host: string,
   known: string | undefined,
@@ -70,7 +70,7 @@ async function lookAt(
   const [layout, { address }] = [layoutOn(cluster, host), layoutOn(after, host)]
   const asked = await attempt(async () => {
     const { stdout } = await hostOf(host).exec({ reads: true, argv: ['sh', '-c', addressScript] })
-    return { own: stdout.split('\n'), present: await settingsAsWritten(hostOf(host), layout) }
+    return { own: stdout.split('\n'), present: await readWrittenSettings(hostOf(host), layout) }
   })
   const { own = [], present = new Map<string, string>() } = 'value' in asked ? asked.value : {}
   // Somebody may have written the new address into the inventory before the members knew it.
@@ -81,7 +81,12 @@ async function lookAt(
   const listens = hostsOfUrls(present.get('listen-peer-urls'))
   const other = listens.includes(address) ? listens.find((each) => each !== address) : undefined
   return {
-    ...{ member, host, former, address, moves, present },
+    member,
+    host,
+    former,
+    address,
+    moves,
+    present,
     leaves: moves ? former : (other ?? address),
     keeps: 'why' in asked || own.includes(former),
     problems: [
@@ -103,14 +108,14 @@ async function knownAddresses({
   context,
   cluster,
   host: hostNamed,
-}: Places): Promise<ReadonlyMap<string, string>> {
+}: ReaddressedCluster): Promise<ReadonlyMap<string, string>> {
   const first = async (ask: (host: string) => Promise<readonly PeerMember[] | undefined>) =>
     (await Promise.all(Object.values(cluster.members).map(ask))).find((told) => told !== undefined)
   const asClient = async (host: string) => {
     const endpoint = context.cluster(cluster.name).endpoint(host)
     return (await ifAnswered(endpoint.members(false, { signal: context.signal })))?.members
   }
-  const asPeer = (host: string) => peerMembership(hostNamed(host), layoutOn(cluster, host))
+  const asPeer = (host: string) => readPeerMembership(hostNamed(host), layoutOn(cluster, host))
   const told = (await first(asClient)) ?? (await first(asPeer)) ?? []
   return new Map(told.flatMap(({ name, peerUrls }) => hostsOfUrls(peerUrls[0]).map((at) => [name, at])))
 }

@@ -1,9 +1,9 @@
 import { dirname } from 'node:path/posix'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { canSign } from '../config/pod-certificates.ts'
-import { tlsPathsOnHost } from '../config/mounts.ts'
+import { findTlsPaths } from '../config/mounts.ts'
 import { certificatesIn, namesOf } from '../../host/inspect/judge-certificate.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /**
@@ -17,7 +17,7 @@ export interface CertificateNeed {
   readonly problems: readonly string[]
 }
 
-interface Asked {
+interface CertificateRequest {
   readonly remote: RemoteHost
   readonly layout: EtcdLayout
   readonly present: ReadonlyMap<string, string>
@@ -31,16 +31,19 @@ interface Asked {
  * the address that the peer comes from.
  * Source: etcd, client/pkg/transport/listener_tls.go, `checkCertSAN`.
  */
-export async function certificateNeed({
+export async function checkCertificateNeed({
   remote,
   layout,
   present,
   addresses,
-}: Asked): Promise<CertificateNeed> {
-  const paths = await tlsPathsOnHost(remote, layout, present)
+}: CertificateRequest): Promise<CertificateNeed> {
+  const paths = await findTlsPaths(remote, layout, present)
   const files = ['cert-file', 'peer-cert-file'].flatMap((flag) => paths.get(flag) ?? [])
   const looks = await Promise.all(
-    files.map(async (path) => ({ path, leaf: certificatesIn((await textOnHost(remote, path)) ?? '')[0] })),
+    files.map(async (path) => ({
+      path,
+      leaf: certificatesIn((await readTextOnHost(remote, path)) ?? '')[0],
+    })),
   )
   const wrong = looks.flatMap(({ path, leaf }) => {
     const missing =

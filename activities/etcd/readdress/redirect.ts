@@ -93,7 +93,7 @@ exit 0
 `
 
 /** Returns the reason why a host cannot redirect addresses, or `undefined`. Changes nothing. */
-export async function redirectObstacle(
+export async function checkRedirect(
   host: RemoteHost,
   addresses: ReadonlyMap<string, string>,
 ): Promise<string | undefined> {

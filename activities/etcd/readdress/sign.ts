@@ -6,8 +6,8 @@ import { no } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { profileWords, signScript } from '../config/pod-certificates.ts'
-import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { readProfileWords, signScript } from '../config/pod-certificates.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
 
@@ -54,7 +54,7 @@ export const certificatesSign = defineAction({
       node,
       address,
       former,
-      ...(await profileWords(remote, directory, [])),
+      ...(await readProfileWords(remote, directory, [])),
     ]
     const argv = ['sh', '-c', stageScript, 'sign', ...words]
     await remote.job(jobKey(context), { argv }, { signal: context.signal })
@@ -67,7 +67,7 @@ async function certificateDirectory(
   context: ActionContext,
 ): Promise<string | undefined> {
   const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-  const file = (await settingsAsWritten(context.host(host), layout))?.get('cert-file')
+  const file = (await readWrittenSettings(context.host(host), layout))?.get('cert-file')
   return file === undefined ? undefined : dirname(file)
 }
 

@@ -5,15 +5,15 @@ import { ownerFunction } from '../../host/files/shell-functions.ts'
 import { uploadFile } from '../upgrade/upload.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { unlessProblems } from '../../common/answer.ts'
-import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { putFile } from '../../host/files/put-file.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { tlsPathsOnHost } from '../config/mounts.ts'
+import { findTlsPaths } from '../config/mounts.ts'
 import { keptSuffix, stagedSuffix, tlsFlags, tlsUses, withChanges } from './certificate-settings.ts'
-import { newFiles } from './new-files.ts'
+import { readNewFiles } from './new-files.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -48,7 +48,7 @@ export const certificatesStage = defineAction({
       establishedBy: ['inventory.address'],
       check: async (asked, context) => {
         const { remote, all } = await place(context, asked)
-        const { files, problems } = await newFiles(asked.directory, asked.host, all)
+        const { files, problems } = await readNewFiles(asked.directory, asked.host, all)
         if (problems.length > 0) return unlessProblems(problems)
         return hasRoom(
           remote,
@@ -63,7 +63,7 @@ export const certificatesStage = defineAction({
   ],
   run: async ({ cluster, host, settings, directory }, context) => {
     const { remote, all, dataDir } = await place(context, { cluster, host, settings })
-    const { files, problems } = await newFiles(directory, host, all)
+    const { files, problems } = await readNewFiles(directory, host, all)
     if (problems.length > 0)
       throw new RefusedError(problems.join(' '), { precondition: 'certificates-have-places' })
     const suffix = stagedSuffix(context.run)
@@ -104,22 +104,22 @@ export const certificatesRestore = defineAction({
   run: async (asked, context) => ({ files: await rename(context, asked, restoreScript) }),
 })
 
-interface Asked {
+interface CertificatesInput {
   readonly cluster: string
   readonly host: string
   readonly settings: Readonly<Record<string, string>>
 }
 
-async function place(context: ActionContext, { cluster, host, settings }: Asked) {
+async function place(context: ActionContext, { cluster, host, settings }: CertificatesInput) {
   const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
   const remote = context.host(host)
-  const written = (await settingsAsWritten(remote, layout)) ?? new Map<string, string>()
-  const now = await tlsPathsOnHost(remote, layout, written)
-  const all = await tlsPathsOnHost(remote, layout, withChanges(written, settings))
+  const written = (await readWrittenSettings(remote, layout)) ?? new Map<string, string>()
+  const now = await findTlsPaths(remote, layout, written)
+  const all = await findTlsPaths(remote, layout, withChanges(written, settings))
   return { remote, dataDir: layout.dataDir, now, all }
 }
 
-async function rename(context: ActionContext, asked: Asked, script: string): Promise<string[]> {
+async function rename(context: ActionContext, asked: CertificatesInput, script: string): Promise<string[]> {
   const { remote, now, all } = await place(context, asked)
   const paths = tlsFlags
     .flatMap((flag) => [now.get(flag), all.get(flag)])

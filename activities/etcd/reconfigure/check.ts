@@ -2,19 +2,19 @@ import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { refusedSettings } from '../config/refused-settings.ts'
-import { etcdProgram } from '../upgrade/programs.ts'
+import { findRefusedSettings } from '../config/refused-settings.ts'
+import { readEtcdProgram } from '../upgrade/programs.ts'
 import { leaderLast, ordered } from '../upgrade/upgrade-check.ts'
-import { readSettings, settingsAsWritten } from '../config/settings-on-host.ts'
+import { readSettings, readWrittenSettings } from '../config/settings-on-host.ts'
 import { asChanges } from '../config/config-plan.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
-import { changedSinceStart } from '../inspect/process-state.ts'
+import { findChangedSinceStart } from '../inspect/process-state.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { textOnHost } from '../../host/inspect/text-on-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { tlsPathsOnHost } from '../config/mounts.ts'
+import { findTlsPaths } from '../config/mounts.ts'
 import { allowingFlags, whyNotAllowed } from './allowed-names.ts'
 import { tlsUses, withChanges } from './certificate-settings.ts'
 import { type Changes, readChanges } from './changes.ts'
@@ -24,7 +24,7 @@ import {
   type HostTls,
   judgeCertificates,
 } from './judge-certificates.ts'
-import { certificatesIn, newFiles, readTls } from './new-files.ts'
+import { certificatesIn, readNewFiles, readTls } from './new-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
 export const reconfigureCheck = defineAction({
@@ -60,7 +60,7 @@ export const reconfigureCheck = defineAction({
     const hosts = Object.values(cluster.members)
     const [refused, tls, seen] = await Promise.all([
       Promise.all(hosts.map((host) => settingProblems(context, cluster, host, settings))),
-      certificateCheck(context, cluster, certificates, () => settings),
+      checkNewCertificates(context, cluster, certificates, () => settings),
       inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal }),
     ])
     const empty = texts.length === 0 && certificates === ''
@@ -89,10 +89,10 @@ async function settingProblems(
     .map(([flag, value]) => ({ flag, value }))
   const layout = layoutOn(cluster, host)
   const remote = context.host(host)
-  const program = await etcdProgram(remote, layout.binDir)
+  const program = await readEtcdProgram(remote, layout.binDir)
   const [rejected, refused, obstacles] = await Promise.all([
     allowingFlags.some((flag) => settings[flag]) ? peerRejected(remote, layout, settings) : [],
-    refusedSettings(remote, `${layout.binDir}/etcd`, set),
+    findRefusedSettings(remote, `${layout.binDir}/etcd`, set),
     writeObstacles(remote, layout, asChanges(settings), program?.version),
   ])
   return [
@@ -121,7 +121,7 @@ async function peerRejected(
  * Judges whether the certificates in a directory of the worker's machine can replace those of the members. `changes` gives
  * the settings that change at the same time. The directory "" means no new certificates.
  */
-export async function certificateCheck(
+export async function checkNewCertificates(
   context: ActionContext,
   cluster: Cluster,
   directory: string,
@@ -149,16 +149,16 @@ async function lookAtHost(
 ): Promise<{ readonly tls?: HostTls; readonly problems: readonly string[] }> {
   const layout = layoutOn(cluster, host)
   const remote = context.host(host)
-  const written = (await settingsAsWritten(remote, layout)) ?? new Map<string, string>()
-  const now = await tlsPathsOnHost(remote, layout, written)
-  const next = await tlsPathsOnHost(remote, layout, withChanges(written, settings))
-  const { files, problems } = await newFiles(directory, host, next)
+  const written = (await readWrittenSettings(remote, layout)) ?? new Map<string, string>()
+  const now = await findTlsPaths(remote, layout, written)
+  const next = await findTlsPaths(remote, layout, withChanges(written, settings))
+  const { files, problems } = await readNewFiles(directory, host, next)
   if (problems.length > 0) return { problems }
   const fresh = new Map(files.flatMap(({ flags, bytes }) => flags.map((flag) => [flag, bytes] as const)))
   const authority = now.get('peer-trusted-ca-file')
   const [present, [unread]] = await Promise.all([
     presentTexts(remote, now),
-    authority === undefined ? [] : changedSinceStart(remote, layout.dataDir, [authority]),
+    authority === undefined ? [] : findChangedSinceStart(remote, layout.dataDir, [authority]),
   ])
   try {
     const tls = { host, address: layout.address, now: readTls(present), next: readTls(fresh), unread }
@@ -177,7 +177,7 @@ async function presentTexts(
   const texts = await Promise.all(
     flags.map(async (flag) => {
       const path = settings.get(flag)
-      const text = path ? await textOnHost(host, path) : undefined
+      const text = path ? await readTextOnHost(host, path) : undefined
       return text === undefined ? [] : [[flag, text] as const]
     }),
   )

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { localNames, unreadable } from '../upgrade/programs.ts'
+import { listLocalPrograms, unreadable } from '../upgrade/programs.ts'
 import { tlsFlags, type TlsUse, tlsUses } from './certificate-settings.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
@@ -25,13 +25,13 @@ export interface NewFiles {
  * Finds the new files for a host in DIRECTORY/HOST on the worker's machine. A file has the name of the file that it
  * replaces, or the name of its setting, such as `peer-cert-file`.
  */
-export async function newFiles(
+export async function readNewFiles(
   directory: string,
   host: string,
   settings: ReadonlyMap<string, string>,
 ): Promise<NewFiles> {
   const place = join(directory, host)
-  const names = await localNames(place)
+  const names = await listLocalPrograms(place)
   if (!names || names.length === 0)
     return { files: [], problems: [`The directory ${place} with files for ${host} is missing or empty.`] }
   const wanted = tlsFlags.flatMap((flag) => {

@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { leaderLast } from '../upgrade/upgrade-check.ts'
-import { settingsAsWritten } from '../config/settings-on-host.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { asChanges } from '../config/config-plan.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { mountsOn } from '../config/mounts.ts'
-import { certificateCheck } from './check.ts'
+import { readMounts } from '../config/mounts.ts'
+import { checkNewCertificates } from './check.ts'
 import { type PlainMember, tlsPlan } from './tls-plan.ts'
 
 const settings = z.record(z.string(), z.string())
@@ -56,8 +56,8 @@ export const tlsCheck = defineAction({
     const members = await Promise.all(
       Object.entries(cluster.members).map(async ([each, host]): Promise<PlainMember> => {
         const layout = layoutOn(cluster, host)
-        const settings = (await settingsAsWritten(context.host(host), layout)) ?? new Map<string, string>()
-        const mounts = await mountsOn(context.host(host), layout)
+        const settings = (await readWrittenSettings(context.host(host), layout)) ?? new Map<string, string>()
+        const mounts = await readMounts(context.host(host), layout)
         return { name: each, host, layout, settings, mounts, peerUrls: seen.byName[each]?.peerUrls ?? [] }
       }),
     )
@@ -68,7 +68,7 @@ export const tlsCheck = defineAction({
         return writeObstacles(context.host(host), layout, asChanges({ ...trust, ...peers, ...clients }))
       }),
     )
-    const tls = await certificateCheck(context, cluster, needs.trust ? certificates : '', (host) => {
+    const tls = await checkNewCertificates(context, cluster, needs.trust ? certificates : '', (host) => {
       const found = members.find((each) => each.host === host)
       return byName[found?.name ?? '']?.trust ?? {}
     })

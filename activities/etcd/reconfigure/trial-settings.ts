@@ -24,10 +24,21 @@ const quietLevels: ReadonlySet<string> = new Set(['warn', 'error', 'panic', 'fat
  */
 function ownSettings(clients: string, peers: string): Changes {
   const none = [
-    ...['wal-dir', 'force-new-cluster', 'log-outputs', 'log-output', 'listen-client-http-urls'],
-    ...['listen-metrics-urls', 'initial-cluster-state', 'initial-cluster-token', 'discovery'],
-    ...['discovery-token', 'discovery-endpoints', 'discovery-srv', 'initial-election-tick-advance'],
-    ...['experimental-initial-corrupt-check', 'pre-vote'],
+    'wal-dir',
+    'force-new-cluster',
+    'log-outputs',
+    'log-output',
+    'listen-client-http-urls',
+    'listen-metrics-urls',
+    'initial-cluster-state',
+    'initial-cluster-token',
+    'discovery',
+    'discovery-token',
+    'discovery-endpoints',
+    'discovery-srv',
+    'initial-election-tick-advance',
+    'experimental-initial-corrupt-check',
+    'pre-vote',
   ]
   const [client, peer] = [`${clients}://127.0.0.1:@CLIENT@`, `${peers}://127.0.0.1:@PEER@`]
   return {

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
-import { etcdProgram } from '../upgrade/programs.ts'
-import { refusedSettings } from '../config/refused-settings.ts'
+import { readEtcdProgram } from '../upgrade/programs.ts'
+import { findRefusedSettings } from '../config/refused-settings.ts'
 import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
-import { existingOf } from '../config/certificates.ts'
+import { findExistingFiles } from '../config/certificates.ts'
 import { naming, readConfig, withSettings } from '../config/config-file.ts'
 import { asChanges } from '../config/config-plan.ts'
 import { explainEtcd } from '../client/errors.ts'
@@ -19,7 +19,7 @@ import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { stagedSuffix, withChanges } from './certificate-settings.ts'
 import { tlsPaths } from '../config/model-settings.ts'
-import { tlsPathsOnHost } from '../config/mounts.ts'
+import { findTlsPaths } from '../config/mounts.ts'
 import type { Changes } from './changes.ts'
 import { trialSettings } from './trial-settings.ts'
 
@@ -83,7 +83,7 @@ async function takesSettings(
   { binDir, config }: EtcdLayout,
   settings: Changes,
 ): Promise<Answer> {
-  const program = await etcdProgram(host, binDir)
+  const program = await readEtcdProgram(host, binDir)
   if (program?.version === undefined)
     return no(
       `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
@@ -91,7 +91,7 @@ async function takesSettings(
   // A value in etcd's YAML need not be valid as a flag.
   if (config.format === 'yaml') return yes
   const set = Object.entries(settings).flatMap(([flag, value]) => (value === '' ? [] : [{ flag, value }]))
-  const refused = set.length === 0 ? [] : await refusedSettings(host, `${binDir}/etcd`, set)
+  const refused = set.length === 0 ? [] : await findRefusedSettings(host, `${binDir}/etcd`, set)
   return unlessProblems(
     refused.map(({ why }) => `etcd on ${host.name} does not start with these settings: ${why}.`),
   )
@@ -106,12 +106,12 @@ async function filesOnHost(
   suffix: string,
 ): Promise<Changes> {
   const written = withChanges(now, changes)
-  const onHost = await tlsPathsOnHost(host, layout, written)
+  const onHost = await findTlsPaths(host, layout, written)
   const files = tlsPaths.flatMap((flag) => {
     const path = onHost.get(flag)
     return path ? [{ flag, path, staged: `${path}${suffix}` }] : []
   })
-  const there = await existingOf(
+  const there = await findExistingFiles(
     host,
     files.map(({ staged }) => staged),
   )

@@ -2,7 +2,7 @@ import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { findBackups } from '../backup/store.ts'
-import { outlookOf } from '../upgrade/match.ts'
+import { readMatchOutlook } from '../upgrade/match.ts'
 import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
@@ -10,13 +10,13 @@ import { layoutOn } from '../client/look-up.ts'
 import { movable } from '../data/preconditions.ts'
 import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
-import { ownerOnHost } from '../host/owner.ts'
-import { hasRoom, type Need, sizeOnHost } from '../../host/inspect/room.ts'
+import { readOwner } from '../host/owner.ts'
+import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import { shellCommand } from '../../host/ssh/quote.ts'
 import { noSnapshot, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { snapshotDecryptable } from './snapshot-distribute.ts'
 import { whyTooOld } from './snapshot-verify.ts'
-import { survivorNeeds } from './survivor-preconditions.ts'
+import { checkSurvivor } from './survivor-preconditions.ts'
 
 interface Restore {
   readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
@@ -53,7 +53,7 @@ export async function canRestore(
     sourceOf(context, cluster, restore),
     anyOwner(context, cluster, answering),
     Promise.all(
-      seats.map(({ host, model }) => outlookOf(context, { cluster: cluster.name, host, from: model })),
+      seats.map(({ host, model }) => readMatchOutlook(context, { cluster: cluster.name, host, from: model })),
     ),
   ])
   const source = 'is' in found ? undefined : found
@@ -101,13 +101,13 @@ async function sourceOf(
   const { survivor, snapshotHost: host, snapshotPath: path } = restore
   if (survivor !== '') {
     const remote = context.host(survivor)
-    const { copy, databaseBytes: bytes } = await survivorNeeds(remote, layoutOn(cluster, survivor))
+    const { copy, databaseBytes: bytes } = await checkSurvivor(remote, layoutOn(cluster, survivor))
     return { host: survivor, bytes, version: '', needs: [copy, snapshotNeed(remote, bytes)] }
   }
   if (path === '') return yes
   if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
   const [bytes, { backups }, decryptable] = await Promise.all([
-    sizeOnHost(context.host(host), path),
+    measureSize(context.host(host), path),
     findBackups(context, cluster.name, [{ host, directory: dirname(path) }]),
     snapshotDecryptable.check({ cluster: cluster.name, path }, context),
   ])
@@ -149,7 +149,7 @@ async function roomOn(
 
 async function anyOwner(context: ActionContext, cluster: Cluster, hosts: readonly string[]): Promise<string> {
   const owners = await Promise.all(
-    hosts.map((host) => attempt(() => ownerOnHost(context.host(host), layoutOn(cluster, host)))),
+    hosts.map((host) => attempt(() => readOwner(context.host(host), layoutOn(cluster, host)))),
   )
   return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
 }

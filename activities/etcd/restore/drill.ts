@@ -13,7 +13,7 @@ import { runThrowaway } from './throwaway.ts'
 import { type ThrowawayFacts, throwawayFacts } from './throwaway-answers.ts'
 import { throwawayReport } from './throwaway-script.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
+import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
 import { findBackups, backupPlaces } from '../backup/store.ts'
@@ -65,7 +65,7 @@ export const backupDrill = defineAction({
       part: 'drill',
       script: drillScript,
       words: [path, directory, String(sample)],
-      login: await loginOf(cluster),
+      login: await readLogin(cluster),
       limitMs: 2 * 60 * 60_000,
     })
     const restored = throwawayFacts(lines, hostName)

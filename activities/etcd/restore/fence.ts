@@ -1,12 +1,12 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
-import { dataDirectories, hasData } from '../host/data-directories.ts'
+import { readDataDirectories, hasData } from '../host/data-directories.ts'
 import { hostsOf } from '../client/pool.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { stoppingActions } from '../data/preconditions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 
 interface Fencing {
@@ -42,10 +42,10 @@ async function isFenced(context: ActionContext, fencing: Fencing, name: string):
   const layout = layoutOn(clusterNamed(context.inventory, fencing.cluster), name)
   const host = context.host(name)
   const seen = await attempt(async () => {
-    const directories = await dataDirectories(host, layout)
+    const directories = await readDataDirectories(host, layout)
     const data = hasData(directories, name)
     if (data.is === 'yes' && (await isMadeBy(host, layout.dataDir, context.run))) return yes
-    const running = whyNotStopped(await serviceFacts(host, layout, directories))
+    const running = whyNotStopped(await readServiceFacts(host, layout, directories))
     if (running !== '') return no(`On ${name} etcd is not stopped (${running}).`)
     if (data.is === 'unknown') return fencing.acknowledgeUnreachable.includes(name) ? yes : data
     if (data.is === 'no') return yes

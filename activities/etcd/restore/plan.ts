@@ -3,7 +3,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { refuseLogElsewhere } from '../config/logs-elsewhere.ts'
 import { initialClusterText } from '../config/member-settings.ts'
-import { peerUrlsFor } from '../config/member-urls.ts'
+import { findPeerUrls } from '../config/member-urls.ts'
 import { hostsOf } from '../client/pool.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -83,7 +83,7 @@ export const recoverPlan = defineAction({
         `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make certain that etcd never starts there again with its data and name it under acknowledgeUnreachable.`,
       )
     }
-    const { seats, left } = seatsFor(cluster, unreachable)
+    const { seats, left } = placeMembers(cluster, unreachable)
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
@@ -93,7 +93,7 @@ export const recoverPlan = defineAction({
     const peers = await Promise.all(
       seats.map(
         async ({ member, host, model }) =>
-          [member, await peerUrlsFor(context, cluster, { from: model, host })] as const,
+          [member, await findPeerUrls(context, cluster, { from: model, host })] as const,
       ),
     )
     return {
@@ -113,7 +113,7 @@ export const recoverPlan = defineAction({
   },
 })
 
-interface Seat {
+interface MemberPlacement {
   readonly member: string
   readonly former: string
   readonly host: string
@@ -123,16 +123,16 @@ interface Seat {
 }
 
 /** Gives each member its own host if that answers, else a spare that answers. Pure. */
-export function seatsFor(
+export function placeMembers(
   cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
   unreachable: readonly string[],
-): { readonly seats: Seat[]; readonly left: string[] } {
+): { readonly seats: MemberPlacement[]; readonly left: string[] } {
   const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
   const spares = cluster.spares.filter((host) => !unreachable.includes(host))
   // kubeadm names each member after its node, and a member with the name of a lost node would keep that node out.
   const isNamedAfterHost = (host: string): boolean =>
     cluster.etcd?.[host]?.service.manager === 'static-pod' && !Object.hasOwn(cluster.members, host)
-  const seats: Seat[] = []
+  const seats: MemberPlacement[] = []
   const left: string[] = []
   for (const [member, from] of Object.entries(cluster.members)) {
     const host = unreachable.includes(from) ? spares.shift() : from

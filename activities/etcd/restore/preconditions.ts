@@ -5,15 +5,15 @@ import { hasJob } from '../../host/ssh/has-job.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { dataOn, type OnHost } from '../data/preconditions.ts'
+import { findData, type OnHost } from '../data/preconditions.ts'
 import { hasData } from '../host/data-directories.ts'
 import { logApart } from '../../host/files/names.ts'
 import { scratchName } from '../../host/files/places.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
-import { hostFacts } from '../host/facts.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
-import { ownerOnHost } from '../host/owner.ts'
-import { hasRoom, type Need, sizeOnHost } from '../../host/inspect/room.ts'
+import { readOwner } from '../host/owner.ts'
+import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 const inputs = ['cluster', 'host']
@@ -38,7 +38,7 @@ export const programsInstalled: Precondition<OnHost> = {
   establishedBy: ['etcd.binary.switch'],
   check: async ({ cluster, host }, context) => {
     const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-    const { etcd, etcdctl, etcdutl } = await hostFacts(context.host(host), layout)
+    const { etcd, etcdctl, etcdutl } = await readHostFacts(context.host(host), layout)
     // etcdctl has lost `snapshot restore` and `snapshot status` with 3.6.
     const restorer = etcdutl ?? (/^3\.[0-5]\./.test(etcdctl ?? etcd ?? '3.5.') ? 'etcdctl' : undefined)
     const missing = Object.entries({ etcd, etcdctl, etcdutl: restorer }).filter(([, found]) => !found)
@@ -54,7 +54,7 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   requires: 'The user that etcd runs as is known, and exists on the host.',
   inputs: [...inputs, 'owner'],
   check: async (asked, context) => {
-    const owner = await ownerFor(asked, context)
+    const owner = await findDataOwner(asked, context)
     if (owner === '') {
       return unknown(
         `Nothing on ${asked.host} tells the user that etcd runs as. Set etcd.owner (USER:GROUP) in the inventory.`,
@@ -72,12 +72,12 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
 }
 
 /** Returns the owner of restored data: the user that etcd runs as on the host, or else the given one. */
-export async function ownerFor(
+export async function findDataOwner(
   { cluster, host, owner }: OnHost & { readonly owner: string },
   context: ActionContext,
 ): Promise<string> {
   return (
-    (await ownerOnHost(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host))) || owner
+    (await readOwner(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host))) || owner
   )
 }
 
@@ -87,7 +87,7 @@ export const targetEmpty: Precondition<OnHost> = {
   inputs,
   establishedBy: ['dir.setAside', 'dir.deactivate', 'host.run.change', 'host.run.disrupt'],
   check: async (asked, context) => {
-    const { host, dataDir, dirs } = await dataOn(asked, context)
+    const { host, dataDir, dirs } = await findData(asked, context)
     const answer = hasData(dirs, asked.host)
     if (answer.is === 'unknown') return answer
     if (answer.is === 'no' || (await isMadeBy(host, dataDir, context.run))) return yes
@@ -125,7 +125,7 @@ export const roomForRestore: Precondition<OnHost & { readonly path: string }> = 
   onAnyHost: true,
   check: async ({ cluster, host: name, path }, context) => {
     const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
-    const [bytes, begun] = await Promise.all([sizeOnHost(host, path), hasBegun(host, layout, context)])
+    const [bytes, begun] = await Promise.all([measureSize(host, path), hasBegun(host, layout, context)])
     if (begun) return yes
     return bytes === undefined ? noSnapshot(name, path) : hasRoom(host, restoreNeeds(layout, bytes))
   },
@@ -140,7 +140,7 @@ export const drillPossible: Precondition<{ readonly host: string; readonly path:
   onAnyHost: true,
   check: async ({ host: name, path }, context) => {
     const host = context.host(name)
-    const bytes = await sizeOnHost(host, path)
+    const bytes = await measureSize(host, path)
     if (bytes === undefined) return noSnapshot(name, path)
     if (await hasJob(host, jobKey(context, 'drill'))) return yes
     return hasRoom(host, [

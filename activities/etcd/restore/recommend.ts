@@ -1,20 +1,20 @@
 import { quorumOf } from '../inspect/serving.ts'
-import { type Choice, type HostView, type Survey, useWorkingCluster } from './survey-view.ts'
+import { type RecoveryWay, type HostView, type RecoverySurvey, useWorkingCluster } from './survey-view.ts'
 
 interface Judging {
   readonly lost: boolean
-  readonly verdict: Survey['verdict']
+  readonly verdict: RecoverySurvey['verdict']
   readonly why: string
   readonly voters: number
   readonly waiting?: readonly string[]
   readonly majorityRunsUnread: boolean
   /** The members with data of the cluster. */
   readonly own: readonly HostView[]
-  readonly survivor: Choice
-  readonly snapshot: Choice
+  readonly survivor: RecoveryWay
+  readonly snapshot: RecoveryWay
 }
 
-type Advice = Pick<Survey, 'recommend' | 'because' | 'mendFirst'>
+type Advice = Pick<RecoverySurvey, 'recommend' | 'because' | 'mendFirst'>
 
 const names = (hosts: readonly HostView[]): string => hosts.map(({ host }) => host).join(', ')
 const failures = (hosts: readonly HostView[]): string =>

@@ -59,9 +59,20 @@ function wordsFor(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore)
   const status = revision > 0 ? JSON.stringify({ revision }) : ''
   const peers = peersIn(initialCluster, member) || peerUrl(layout)
   return [
-    ...[binDir, path, status, member, initialCluster, restoreToken(context), peers, String(bumpBy)],
-    ...[context.run.key, madeByFile, dataDir, logApart(layout) ?? ''],
-    ...[scratchName('restore', context.run), logWithin(layout)],
+    binDir,
+    path,
+    status,
+    member,
+    initialCluster,
+    restoreToken(context),
+    peers,
+    String(bumpBy),
+    context.run.key,
+    madeByFile,
+    dataDir,
+    logApart(layout) ?? '',
+    scratchName('restore', context.run),
+    logWithin(layout),
   ]
 }
 

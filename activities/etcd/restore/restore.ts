@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotRevision } from '../backup/snapshot-script.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import { movable } from '../data/preconditions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -12,7 +12,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import {
-  ownerFor,
+  findDataOwner,
   ownerKnown,
   programsInstalled,
   roomForRestore,
@@ -45,7 +45,7 @@ export const restoreSnapshot = defineAction({
   }),
   example: stageSnapshot.example,
   timeoutMs: 60 * 60_000,
-  foresees: ({ member, host }, model) => memberMoved(model, member, host),
+  predict: ({ member, host }, model) => memberMoved(model, member, host),
   preconditions: [
     runbookForLoss,
     logInPlace,
@@ -60,11 +60,11 @@ export const restoreSnapshot = defineAction({
     const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
     const { dataDir } = layout
     const host = context.host(asked.host)
-    const argv = restoreArgv(context, layout, { ...asked, owner: await ownerFor(asked, context) })
+    const argv = restoreArgv(context, layout, { ...asked, owner: await findDataOwner(asked, context) })
     const { stdout } = await host.job(jobKey(context), { argv }, { signal: context.signal })
     const lines = stdout.split('\n').filter(Boolean)
     const revision = snapshotRevision(lines, asked.host)
-    const identity = (await dataDirectories(host, layout)).inPlace?.identity
+    const identity = (await readDataDirectories(host, layout)).inPlace?.identity
     if (!identity)
       throw new ActionError(
         `The restored data in ${dataDir} on ${asked.host} has no write-ahead log. Set it aside and retry.`,

@@ -2,13 +2,13 @@ import { basename } from 'node:path/posix'
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
-import { decryptedWith, type Transform } from '../backup/age.ts'
+import { decryptWith, type Transform } from '../backup/age.ts'
 import { type FileOnHost, sendFile } from '../backup/send-file.ts'
 import { digestFunction, plainName } from '../../host/files/shell-functions.ts'
 import { type Backup, findBackups } from '../backup/store.ts'
 import { allOf, no, yes } from '../../common/answer.ts'
 import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
-import { hasRoom, sizeOnHost } from '../../host/inspect/room.ts'
+import { hasRoom, measureSize } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { copyDirectory } from '../../host/copy/copy.ts'
@@ -36,7 +36,7 @@ const roomForSnapshot: Precondition<{
   inputs: ['host', 'path', 'to'],
   establishedBy: ['etcd.backup', 'survivor.try', 'host.run.change'],
   check: async ({ host: from, path, to }, context) => {
-    const bytes = await sizeOnHost(context.host(from), path)
+    const bytes = await measureSize(context.host(from), path)
     if (bytes === undefined) return noSnapshot(from, path)
     const answers = [...new Set(path.endsWith('.age') ? to : [from, ...to])].map(async (name) => {
       const host = context.host(name)
@@ -198,7 +198,7 @@ export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>
 
 async function decryption({ name, backup }: Cluster, path: string): Promise<Transform | undefined> {
   if (!path.endsWith('.age')) return undefined
-  if (backup?.identity !== undefined) return decryptedWith(backup.identity)
+  if (backup?.identity !== undefined) return decryptWith(backup.identity)
   throw new RefusedError(
     `${path} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
     { precondition: 'snapshot-decryptable' },

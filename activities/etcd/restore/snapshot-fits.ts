@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { hostFacts } from '../host/facts.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { whyTooOld } from './snapshot-verify.ts'
 
 export const snapshotFits = defineAction({
@@ -24,7 +24,7 @@ export const snapshotFits = defineAction({
   example: { cluster: 'demo', host: 'host-2', storageVersion: '3.6.0' },
   run: async ({ cluster: name, host, storageVersion }, context) => {
     const layout = layoutOn(clusterNamed(context.inventory, name), host)
-    const { etcd: etcdVersion = '' } = await hostFacts(context.host(host), layout)
+    const { etcd: etcdVersion = '' } = await readHostFacts(context.host(host), layout)
     const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
     return { ok: why === '', why, etcdVersion }
   },

@@ -4,7 +4,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { hostFacts } from '../host/facts.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
@@ -48,7 +48,7 @@ export const snapshotVerify = defineAction({
     const layout = layoutOn(cluster, hostName)
     const host = context.host(hostName)
     const [{ etcd: etcdVersion = '' }, { code, stdout, stderr }] = await Promise.all([
-      hostFacts(host, layout),
+      readHostFacts(host, layout),
       host.exec({
         reads: true,
         argv: ['sh', '-c', script, 'verify', layout.binDir, path, sha256],

@@ -1,22 +1,22 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { dataDirectories, type DataDirectory, hasData } from '../host/data-directories.ts'
+import { readDataDirectories, type DataDirectory, hasData } from '../host/data-directories.ts'
 import { logOf } from '../../host/files/names.ts'
-import { walEnd } from '../host/wal-end.ts'
-import { certificateExpiries } from '../config/certificates.ts'
+import { readWalEnd } from '../host/wal-end.ts'
+import { readCertificateExpiries } from '../config/certificates.ts'
 import { whyLogElsewhere } from '../config/log-place.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { attempt, isHostFailure } from '../../common/failure.ts'
-import { hostFacts } from '../host/facts.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { serviceState } from '../managers/manager.ts'
+import { readServiceState } from '../managers/manager.ts'
 import { hasFailed, type LastStart } from '../managers/exit-cause.ts'
 import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { whyNotMounted } from '../../host/inspect/not-mounted.ts'
-import { ownerOnHost } from '../host/owner.ts'
+import { readOwner } from '../host/owner.ts'
 import { readDatabase } from './read-database.ts'
 import type { HostView } from './survey-view.ts'
 
@@ -83,13 +83,13 @@ async function lookOnHost(
 ): Promise<Partial<HostView>> {
   const host = context.host(name)
   const layout = layoutOn(cluster, name)
-  const directories = await dataDirectories(host, layout)
+  const directories = await readDataDirectories(host, layout)
   const { inPlace, aside } = directories
   const data = hasData(directories, name)
   const [service, facts, owner, settings, lastStart, leaderLostAt] = await Promise.all([
-    serviceState(host, layout).catch(() => 'unknown' as const),
-    attempt(() => hostFacts(host, layout)),
-    attempt(() => ownerOnHost(host, layout)),
+    readServiceState(host, layout).catch(() => 'unknown' as const),
+    attempt(() => readHostFacts(host, layout)),
+    attempt(() => readOwner(host, layout)),
     readSettings(host, layout).catch(() => undefined),
     data.is === 'yes' && !answers ? readLastStart(host, layout.service) : undefined,
     answers ? readLeaderLoss(host, layout.service) : '',
@@ -119,7 +119,7 @@ async function lookOnHost(
     (await whyLogElsewhere(host, layout, settings)) ||
     (inPlace.identity ? '' : `${inPlace.path} on ${name} has no readable write-ahead log.`)
   if (whyNot !== '') return { ...seen, ...ids, why: whyNot }
-  const end = await attempt(() => walEnd(host, inPlace.log, context.signal))
+  const end = await attempt(() => readWalEnd(host, inPlace.log, context.signal))
   if ('why' in end) return { ...seen, ...ids, why: end.why }
   const db = await attempt(() => readDatabase({ host, layout, path: inPlace.path }))
   return { ...seen, ...ids, ...end.value, ...('why' in db ? db : { ...db.value, readable: true }) }
@@ -152,7 +152,7 @@ async function expiredOn(
   layout: EtcdLayout,
   settings: ReadonlyMap<string, string>,
 ): Promise<string[]> {
-  const ends = await certificateExpiries(host, layout, settings)
+  const ends = await readCertificateExpiries(host, layout, settings)
   return ends.filter(({ endMs }) => endMs < Date.now()).map(({ path }) => path)
 }
 

@@ -1,58 +1,50 @@
 import { expect, test } from '@jest/globals'
 import { noBackup } from '../backup/view.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
-import { seatsFor } from './plan.ts'
+import { placeMembers } from './plan.ts'
 import { judgeLastEnd } from './survey-host.ts'
 import { judgeSurvey } from './survey-judge.ts'
-import type { HostView, Survey } from './survey-view.ts'
+import type { HostView, RecoverySurvey } from './survey-view.ts'
 
 const host = (name: string, over: Partial<HostView> = {}): HostView => ({
-  ...{
-    host: name,
-    member: `m-${name}`,
-    reachable: true,
-    why: '',
-    service: 'stopped',
-    answers: false,
-    data: 'there',
-  },
-  ...{
-    open: false,
-    readable: true,
-    owner: 'etcd:etcd',
-    path: '/d',
-    memberId: name,
-    clusterId: 'c',
-    term: 2,
-    index: 100,
-  },
-  ...{
-    commit: 100,
-    revision: 50,
-    totalKey: 1,
-    hash: '',
-    dbSizeBytes: 1,
-    etcdVersion: '3.6.16',
-    aside: [],
-    lastEnd: 'stopped',
-    failure: '',
-    certificatesEnded: [],
-    leaderLostAt: '',
-    ...over,
-  },
+  host: name,
+  member: `m-${name}`,
+  reachable: true,
+  why: '',
+  service: 'stopped',
+  answers: false,
+  data: 'there',
+  open: false,
+  readable: true,
+  owner: 'etcd:etcd',
+  path: '/d',
+  memberId: name,
+  clusterId: 'c',
+  term: 2,
+  index: 100,
+  commit: 100,
+  revision: 50,
+  totalKey: 1,
+  hash: '',
+  dbSizeBytes: 1,
+  etcdVersion: '3.6.16',
+  aside: [],
+  lastEnd: 'stopped',
+  failure: '',
+  certificatesEnded: [],
+  leaderLostAt: '',
+  ...over,
 })
 const gone = (name: string): HostView =>
   host(name, {
-    ...{
-      reachable: false,
-      readable: false,
-      data: 'unknown',
-      clusterId: '',
-      memberId: '',
-      term: 0,
-      index: 0,
-      revision: 0,
-    },
+    reachable: false,
+    readable: false,
+    data: 'unknown',
+    clusterId: '',
+    memberId: '',
+    term: 0,
+    index: 0,
+    revision: 0,
     why: `${name} cannot be asked`,
   })
 const backup = {
@@ -72,7 +64,7 @@ interface Circumstances {
   readonly majorityRunsUnread?: boolean
 }
 
-function judged(hosts: readonly HostView[], over: Circumstances = {}): Survey {
+function judged(hosts: readonly HostView[], over: Circumstances = {}): RecoverySurvey {
   const newestBackup = over.backup ?? noBackup
   const { lost = true, majorityRunsUnread = false } = over
   return judgeSurvey({
@@ -238,7 +230,7 @@ test.each<[string, readonly string[], readonly string[], readonly string[], read
   ['a dead spare takes nobody’s place', ['h2', 'h4'], ['h4'], ['m1:h1', 'm3:h3'], ['m2']],
   ['all are dead and there is one spare', ['h1', 'h2', 'h3'], ['h4'], ['m1:h4'], ['m2', 'm3']],
 ])('seats: %s', (_what, unreachable, spares, expected, left) => {
-  const planned = seatsFor({ members: { m1: 'h1', m2: 'h2', m3: 'h3' }, spares }, unreachable)
+  const planned = placeMembers({ members: { m1: 'h1', m2: 'h2', m3: 'h3' }, spares }, unreachable)
   expect(planned.seats.map(({ member, host: on }) => `${member}:${on}`)).toEqual(expected)
   expect(planned.left).toEqual(left)
 })
@@ -295,7 +287,7 @@ test.each<[string, readonly HostView[], RegExp, RegExp]>([
   expect(seen.snapshot.loses).toMatch(snapshot)
 })
 
-test.each<[string, readonly HostView[], Circumstances, Survey['recommend'], RegExp]>([
+test.each<[string, readonly HostView[], Circumstances, RecoverySurvey['recommend'], RegExp]>([
   [
     'all run and none tells its state',
     ['a', 'b', 'c'].map(silent),

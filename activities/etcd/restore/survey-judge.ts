@@ -2,11 +2,11 @@ import type { BackupView } from '../backup/view.ts'
 import { quorumOf } from '../inspect/serving.ts'
 import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { adviceWhileServing, isStartable, recommended, runs } from './recommend.ts'
-import type { Choice, HostView, Survey } from './survey-view.ts'
+import type { RecoveryWay, HostView, RecoverySurvey } from './survey-view.ts'
 
 interface Found {
   readonly lost: boolean
-  readonly verdict: Survey['verdict']
+  readonly verdict: RecoverySurvey['verdict']
   readonly why: string
   /** The number of voters in the membership. Default: the members of the inventory. */
   readonly voters?: number
@@ -23,7 +23,7 @@ interface Found {
 }
 
 /** Judges both ways to recover: what each would lose, and which one is better. Pure. */
-export function judgeSurvey(found: Found): Survey {
+export function judgeSurvey(found: Found): RecoverySurvey {
   const clusterId = clusterIdOf(found.hosts, found.backups)
   const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
   const knownRevision = Math.max(
@@ -102,7 +102,7 @@ export function clusterIdOf(hosts: readonly HostView[], backups: readonly Backup
 const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
   backups.toSorted((a, b) => (a.takenAt < b.takenAt ? 1 : -1))
 
-interface Known extends Pick<Survey, 'whyRevisionUnknown' | 'whyIndexUnknown'> {
+interface Known extends Pick<RecoverySurvey, 'whyRevisionUnknown' | 'whyIndexUnknown'> {
   readonly revision: number
   readonly index: number
   readonly clusterId: string
@@ -113,7 +113,7 @@ export function byAdvance(a: HostView, b: HostView): number {
   return b.term - a.term || b.index - a.index || b.revision - a.revision || (a.host < b.host ? -1 : 1)
 }
 
-function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Known): Choice {
+function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Known): RecoveryWay {
   const hasFailed = ({ lastEnd }: HostView): number => Number(lastEnd === 'failed')
   const [best] = usable.toSorted((a, b) => hasFailed(a) - hasFailed(b) || byAdvance(a, b))
   if (!best) {
@@ -138,7 +138,7 @@ function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Kn
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
-function snapshotChoice({ newestBackup: newest, backups }: Found, known: Known): Choice {
+function snapshotChoice({ newestBackup: newest, backups }: Found, known: Known): RecoveryWay {
   const rejected = rejectedBefore(newest, backups)
   if (newest.path === '') return { ...none, loses: ['No sound backup was found.', ...rejected].join(' ') }
   const { host, path, revision, takenAt } = newest
@@ -175,14 +175,14 @@ function unreadOf(hosts: readonly HostView[]): string[] {
     .map(({ host }) => host)
 }
 
-const none: Choice = { possible: false, host: '', path: '', revision: 0, at: '', loses: '' }
+const none: RecoveryWay = { possible: false, host: '', path: '', revision: 0, at: '', loses: '' }
 
 function mostCommon(values: readonly string[]): string {
   const count = (value: string): number => values.filter((other) => other === value).length
   return values.toSorted((a, b) => count(b) - count(a))[0] ?? ''
 }
 
-type Summed = Found & Pick<Survey, 'survivor' | 'snapshot' | 'recommend' | 'because'>
+type Summed = Found & Pick<RecoverySurvey, 'survivor' | 'snapshot' | 'recommend' | 'because'>
 
 function summaryOf({ why, hosts, differ, survivor, snapshot, recommend, because, unknown }: Summed): string {
   return [

@@ -123,7 +123,11 @@ export function completeSurvey(given: Fields): Json {
   )
   const works = given['lost'] === false
   return {
-    ...{ rejected: [], differ: '', mendFirst: '', whyRevisionUnknown: '', whyIndexUnknown: '' },
+    rejected: [],
+    differ: '',
+    mendFirst: '',
+    whyRevisionUnknown: '',
+    whyIndexUnknown: '',
     verdict: works ? 'no' : 'yes',
     instead: works ? useWorkingCluster : '',
     startable: startable.map((host) => host['host'] ?? ''),
@@ -134,5 +138,5 @@ export function completeSurvey(given: Fields): Json {
 }
 
 export type HostView = z.output<typeof hostView>
-export type Choice = z.output<typeof choice>
-export type Survey = z.output<typeof survey>
+export type RecoveryWay = z.output<typeof choice>
+export type RecoverySurvey = z.output<typeof survey>

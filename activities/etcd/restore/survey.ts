@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { backupViews } from '../backup/view.ts'
+import { describeBackups } from '../backup/view.ts'
 import { hostsOf } from '../client/pool.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
@@ -34,14 +34,14 @@ export const recoverSurvey = defineAction({
     const [quorum, hosts, kept] = await Promise.all([
       examineQuorum(context, cluster),
       Promise.all(hostsOf(cluster).map((host) => surveyHost(context, cluster, host))),
-      backupViews(context, cluster, verify),
+      describeBackups(context, cluster, verify),
     ])
     const compared = compare ? await compareCopies(context, cluster, hosts) : { differ: '', unknown: [] }
     // A store can hold backups of another cluster with the same name.
     const clusterId = clusterIdOf(hosts, kept.backups)
     const missed =
       kept.newest.clusterId !== clusterId && kept.backups.some((backup) => backup.clusterId === clusterId)
-    const own = missed ? await backupViews(context, cluster, verify, clusterId) : kept
+    const own = missed ? await describeBackups(context, cluster, verify, clusterId) : kept
     const { backups, newest, unknown } = own.newest.path === '' ? kept : own
     return judgeSurvey({
       lost: quorum.recoverable,

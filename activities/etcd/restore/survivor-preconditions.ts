@@ -3,12 +3,12 @@ import type { Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { dataOn, type OnHost, stoppingActions } from '../data/preconditions.ts'
+import { findData, type OnHost, stoppingActions } from '../data/preconditions.ts'
 import { isClosed } from '../host/data-directories.ts'
 import { logApart } from '../../host/files/names.ts'
-import { scratchOn } from '../../host/files/places.ts'
-import { diskUsage } from '../host/facts.ts'
-import { hasRoom, type Need, sizeOnHost } from '../../host/inspect/room.ts'
+import { findScratch } from '../../host/files/places.ts'
+import { readDiskUsage } from '../host/facts.ts'
+import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { isThrowawayNoted } from './throwaway.ts'
@@ -26,7 +26,7 @@ export const memberData: Precondition<OnHost> = {
       return no(
         `${asked.host} has no member of ${asked.cluster} in the inventory, so the owner of its data is unknown.`,
       )
-    const { dataDir, dirs } = await dataOn(asked, context)
+    const { dataDir, dirs } = await findData(asked, context)
     if (dirs.inPlace?.unreadable !== undefined) return unknown(dirs.inPlace.unreadable)
     return dirs.inPlace?.identity ? yes : no(`${dataDir} on ${asked.host} has no data of a member.`)
   },
@@ -38,38 +38,38 @@ export const survivorStopped: Precondition<OnHost> = {
   inputs,
   establishedBy: stoppingActions,
   check: async (asked, context) => {
-    const { host, dirs } = await dataOn(asked, context)
+    const { host, dirs } = await findData(asked, context)
     const answer = isClosed(dirs, asked.host)
     return answer.is === 'yes' || !(await isThrowawayNoted(context, host, 'force')) ? answer : yes
   },
 }
 
-/** `purpose` is that of `scratchOn`. A trial also writes a snapshot. */
+/** `purpose` is that of `findScratch`. A trial also writes a snapshot. */
 export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHost> => ({
   name: 'room-for-copy',
   requires: 'The disk of the data has room for a copy of it.',
   inputs,
   check: async ({ cluster, host: name }, context) => {
     const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
-    const copy = await scratchOn(host, layout, purpose, context.run)
+    const copy = await findScratch(host, layout, purpose, context.run)
     const argv = ['sh', '-c', '[ -d "$1" ] || [ -d "$1.part" ]', 'begun', copy]
     if ((await host.exec({ reads: true, argv, privileged: true })).code === 0) return yes
-    const { copy: need, databaseBytes } = await survivorNeeds(host, layout)
+    const { copy: need, databaseBytes } = await checkSurvivor(host, layout)
     return hasRoom(host, purpose === 'try' ? [need, snapshotNeed(host, databaseBytes)] : [need])
   },
 })
 
 /** Returns what a copy of a member's data needs, and the size of its database, which its snapshot has too. */
-export async function survivorNeeds(
+export async function checkSurvivor(
   host: RemoteHost,
   layout: EtcdLayout,
 ): Promise<{ readonly copy: Need; readonly databaseBytes: number }> {
   const { dataDir } = layout
   const log = logApart(layout)
   const [dataBytes, logBytes, databaseBytes = 0] = await Promise.all([
-    diskUsage(host, dataDir),
-    log === undefined ? 0 : diskUsage(host, log),
-    sizeOnHost(host, `${dataDir}/member/snap/db`),
+    readDiskUsage(host, dataDir),
+    log === undefined ? 0 : readDiskUsage(host, log),
+    measureSize(host, `${dataDir}/member/snap/db`),
   ])
   const copy = {
     directory: dataDir,

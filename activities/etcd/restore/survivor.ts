@@ -2,13 +2,13 @@ import { z } from 'zod'
 import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
 import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { loginOf, loginReadable } from '../backup/etcdctl-access.ts'
+import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
-import { dataDirectories } from '../host/data-directories.ts'
-import { peerUrlsFor } from '../config/member-urls.ts'
-import { scratchOn } from '../../host/files/places.ts'
-import { ownerOnHost } from '../host/owner.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
+import { findPeerUrls } from '../config/member-urls.ts'
+import { findScratch } from '../../host/files/places.ts'
+import { readOwner } from '../host/owner.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
@@ -67,7 +67,7 @@ export const survivorTry = defineAction({
   ],
   run: async (asked, context) => {
     const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
-    const copy = await scratchOn(host, layout, 'try', context.run)
+    const copy = await findScratch(host, layout, 'try', context.run)
     const file = plainName(`${asked.cluster}-survivor-${asked.host}-${context.run.key}.db`)
     const path = `${host.workDir}/backups/${file}`
     const words = [data.path, copy, name, path, ...log]
@@ -106,7 +106,7 @@ export const survivorForce = defineAction({
     kept: z.string().describe('Path of the copy of the former data directory'),
   }),
   timeoutMs: limitMs,
-  foresees: ({ host }, model) => aloneOn(model, host),
+  predict: ({ host }, model) => aloneOn(model, host),
   preconditions: [
     runbookForLoss,
     loginReadable,
@@ -120,9 +120,9 @@ export const survivorForce = defineAction({
   run: async (asked, context) => {
     const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
     const [kept, owner, peers] = await Promise.all([
-      scratchOn(host, layout, 'before-force', context.run),
-      ownerOnHost(host, layout),
-      peerUrlsFor(context, clusterNamed(context.inventory, asked.cluster), {
+      findScratch(host, layout, 'before-force', context.run),
+      readOwner(host, layout),
+      findPeerUrls(context, clusterNamed(context.inventory, asked.cluster), {
         from: asked.host,
         host: asked.host,
       }),
@@ -162,10 +162,10 @@ async function stoppedMember({ cluster: clusterName, host: on }: Input, context:
   const layout = layoutOn(cluster, on)
   const name = memberOn(cluster, on) ?? on
   const host = context.host(on)
-  const { inPlace: data } = await dataDirectories(host, layout)
+  const { inPlace: data } = await readDataDirectories(host, layout)
   if (!data) throw new ActionError(`${layout.dataDir} on ${on} has vanished. Find out who removed it.`)
   const log = layout.walDir === undefined ? [] : [data.log]
-  return { host, layout, name, data, log, login: await loginOf(cluster) }
+  return { host, layout, name, data, log, login: await readLogin(cluster) }
 }
 
 /**

@@ -48,8 +48,19 @@ async function started(size: number, minor: EtcdMinor = '3.6', spares = 0) {
     const to = `${dataDir(name)}-${token.replace(/\W/g, '')}`
     const all = names.map((each) => `${each}=${peer(each)}`).join(',')
     run(programs.etcdutl ?? '', [
-      ...['snapshot', 'restore', snapshot, '--data-dir', to, '--name', name, '--initial-cluster', all],
-      ...['--initial-cluster-token', token, '--initial-advertise-peer-urls', peer(name)],
+      'snapshot',
+      'restore',
+      snapshot,
+      '--data-dir',
+      to,
+      '--name',
+      name,
+      '--initial-cluster',
+      all,
+      '--initial-cluster-token',
+      token,
+      '--initial-advertise-peer-urls',
+      peer(name),
     ])
     return to
   }

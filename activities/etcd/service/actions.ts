@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { memberStarted, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -11,7 +11,7 @@ import { fencing } from '../managers/fence-note.ts'
 import { isFenced } from '../managers/manager.ts'
 import { leavingFrom, whyNoQuorumLeft } from './left-behind.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
-import { isStopped, serviceFacts, whyNotStopped } from '../managers/proof.ts'
+import { isStopped, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import {
   comesBack,
   jobStorable,
@@ -21,7 +21,7 @@ import {
   startPreconditions,
 } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
-import { placeOf, servingOn, stopCommand } from './stopping.ts'
+import { placeOf, checkServing, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
 const input = z.strictObject({
@@ -60,7 +60,7 @@ export const serviceStatus = defineAction({
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
     const [{ service, ...facts }, fenced] = await Promise.all([
-      serviceFacts(host, layout),
+      readServiceFacts(host, layout),
       isFenced(host, layout.service),
     ])
     const fence = fenced === undefined ? ('unknown' as const) : fenced ? ('up' as const) : ('down' as const)
@@ -98,12 +98,12 @@ export const serviceStop = defineAction({
   preconditions: [serviceManagerRight, jobStorable, comesBack],
   timeoutMs: 120_000,
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
-  foresees: ({ host }, model) => memberStopped(model, host),
+  predict: ({ host }, model) => memberStopped(model, host),
   probe: async (asked, context) =>
     (await whyRunning(asked, context)) === '' ? { state: 'stopped' } : undefined,
   run: async (asked, context) => {
     const { host } = placeOf(asked, context)
-    const { memberId, identity } = await servingOn(asked, context)
+    const { memberId, identity } = await checkServing(asked, context)
     const leaving =
       memberId !== undefined && guardsStop(asked, context)
         ? await leavingFrom(context, asked.cluster, asked.host, memberId)
@@ -168,7 +168,7 @@ export const serviceStart = defineAction({
   output: z.strictObject({ state: z.string().describe('Always "running"'), ...started }),
   timeoutMs: 180_000,
   preconditions: startPreconditions,
-  foresees: ({ host }, model) => memberStarted(model, host),
+  predict: ({ host }, model) => memberStarted(model, host),
   run: async (asked, context) => ({ state: 'running', ...(await startOn(asked, context)) }),
 })
 
@@ -197,7 +197,7 @@ export const serviceStartTogether = defineAction({
   }),
   timeoutMs: 180_000,
   preconditions: startPreconditions.map(onHosts),
-  foresees: ({ hosts }, model) => hosts.reduce(memberStarted, model),
+  predict: ({ hosts }, model) => hosts.reduce(memberStarted, model),
   run: async ({ cluster, hosts, acknowledgeUnreachable: acknowledged, former }, context) => {
     const ends = await Promise.allSettled(
       hosts.map(async (host) => {
@@ -225,7 +225,7 @@ async function startOn(
   const identity = await refuseSecondInstance(context, place).catch(async (error: unknown) => {
     if (!(error instanceof RefusedError) || !(await runsAlready(asked, context))) throw error
     // The start makes no new instance, as in the undo of a stop that did nothing.
-    const own = (await dataDirectories(host, layout)).inPlace?.identity
+    const own = (await readDataDirectories(host, layout)).inPlace?.identity
     if (!own) throw error
     return own
   })
@@ -284,7 +284,7 @@ export const serviceEnable = defineAction({
 
 async function whyRunning(asked: Input, context: ActionContext): Promise<string> {
   const { host, layout } = placeOf(asked, context)
-  return whyNotStopped(await serviceFacts(host, layout))
+  return whyNotStopped(await readServiceFacts(host, layout))
 }
 
 async function switchService(asked: Input, context: ActionContext, to: 'enable' | 'disable'): Promise<void> {

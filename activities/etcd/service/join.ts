@@ -3,13 +3,13 @@ import { memberStarted } from '../../../dsl/inventory/cluster-model.ts'
 import { type Cluster, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
-import { dataDirectories, type DataDirectory } from '../host/data-directories.ts'
+import { readDataDirectories, type DataDirectory } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
 import { prepareFunction } from '../host/scripts.ts'
-import { ownerOnHost } from '../host/owner.ts'
+import { readOwner } from '../host/owner.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
-import { membershipNow, voicesBut } from '../guard/member-change.ts'
+import { readMembershipNow, voicesBut } from '../guard/member-change.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { ofTheMembership } from './membership-needs.ts'
@@ -40,7 +40,7 @@ const dataFree: Precondition<Joining> = {
   establishedBy: ['dir.setAside', 'dir.deactivate'],
   check: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
-    const { inPlace } = await dataDirectories(host, layout)
+    const { inPlace } = await readDataDirectories(host, layout)
     if (inPlace?.unreadable !== undefined) return unknown(inPlace.unreadable)
     return !inPlace || inPlace.empty ? yes : awaitsJoin.check(asked, context)
   },
@@ -75,7 +75,7 @@ export const serviceJoin = defineAction({
   }),
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 180_000,
-  foresees: ({ host }, model) => memberStarted(model, host),
+  predict: ({ host }, model) => memberStarted(model, host),
   preconditions: [logCreatable, dataFree, awaitsJoin, ...startPreconditions],
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
@@ -104,7 +104,10 @@ async function plannedJoin(asked: Joining, context: ActionContext) {
   const voices = voicesBut(context, asked.cluster, member)
   const { cluster } = voices
   const { host, layout } = placeOf(asked, context)
-  const [membership, { inPlace }] = await Promise.all([membershipNow(voices), dataDirectories(host, layout)])
+  const [membership, { inPlace }] = await Promise.all([
+    readMembershipNow(voices),
+    readDataDirectories(host, layout),
+  ])
   const expected = membership.members.find((each) => hostOfPeer(cluster, each) === at)
   const verdict = judgeJoin({ host: at, layout, membership, member, expected, ...(inPlace && { inPlace }) })
   return { cluster, membership, verdict }
@@ -161,7 +164,7 @@ export function judgeJoin({ host, layout, member, membership, inPlace, expected 
 
 /** Returns the user that etcd runs as on a host, or else on another member's host, or "" if that is unknown. */
 async function ownerFor(cluster: Cluster, at: string, context: ActionContext): Promise<string> {
-  const ownerOn = (name: string) => ownerOnHost(context.host(name), layoutOn(cluster, name))
+  const ownerOn = (name: string) => readOwner(context.host(name), layoutOn(cluster, name))
   const own = await ownerOn(at)
   if (own !== '') return own
   const others = Object.values(cluster.members).filter((host) => host !== at)

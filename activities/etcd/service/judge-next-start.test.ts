@@ -17,8 +17,11 @@ const layout: EtcdLayout = {
   config: { format: 'environment', path },
 }
 const variables = [
-  ...['ETCD_NAME=m1', 'ETCD_DATA_DIR=/data', 'ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380'],
-  ...['ETCD_LISTEN_CLIENT_URLS=http://10.0.0.1:2379', 'ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380'],
+  'ETCD_NAME=m1',
+  'ETCD_DATA_DIR=/data',
+  'ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380',
+  'ETCD_LISTEN_CLIENT_URLS=http://10.0.0.1:2379',
+  'ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380',
 ]
 
 interface Host {
@@ -42,14 +45,26 @@ function judged({ file = '', dropIn = '', more, runsWith = [], ...over }: Host) 
       ...(more ? [more] : []),
     ],
     unit: new Map([['ExecStart', '{ path=/bin/etcd ; argv[]=/bin/etcd }']]),
-    ...{ missing: [], notRunnable: [], fenced: false },
+    missing: [],
+    notRunnable: [],
+    fenced: false,
     ...over.sources,
   }
   const next = nextSettings(layout, text, sources)
   const sameData = next.byFlag.get('data-dir')?.value === '/data'
   return judgeNextStart({
-    ...{ host: 'h1', member: 'm1', layout, next, sources, running, refused: [], clusterVersion: '3.6.0' },
-    ...{ removalsKnown: true, hasConfig: true, pathsKnown: true, nowMs: 0 },
+    host: 'h1',
+    member: 'm1',
+    layout,
+    next,
+    sources,
+    running,
+    refused: [],
+    clusterVersion: '3.6.0',
+    removalsKnown: true,
+    hasConfig: true,
+    pathsKnown: true,
+    nowMs: 0,
     files: {
       tls: [],
       unwritable: '',

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { Listener, StartedEtcd } from './started-etcd.ts'
+import type { ListenAddress, StartedEtcd } from './started-etcd.ts'
 
 export interface Meant {
   readonly host: string
@@ -9,7 +9,7 @@ export interface Meant {
   readonly memberId?: string | undefined
 }
 
-export type Verdict =
+export type StartVerdict =
   | { readonly kind: 'right' }
   /** The host does not show enough to decide. */
   | { readonly kind: 'unknown' }
@@ -22,12 +22,12 @@ export type Verdict =
     }
 
 /** Decides whether etcd runs as intended, from the processes found after its start. Pure. */
-export function judgeStarted(seen: readonly StartedEtcd[], meant: Meant): Verdict {
+export function judgeStarted(seen: readonly StartedEtcd[], meant: Meant): StartVerdict {
   const own = seen.find(({ database }) => database === '')
   return own ? judgeOwn(own, meant) : judgeOthers(seen, meant)
 }
 
-function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: Meant): Verdict {
+function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: Meant): StartVerdict {
   const ports = new Set([layout.clientPort, layout.peerPort])
   const [other, ...more] = seen.filter(({ listens, ownNetwork }) =>
     listens.some((each) => ports.has(each.port) && (ownNetwork || isFor(each, layout.address))),
@@ -47,8 +47,13 @@ export function correctData({ dataDir, config }: EtcdLayout): string {
   return `If etcd there sees ${dataDir} under another path, write that path as data-dir into ${config.path} and under etcd.mounts into the inventory. Otherwise correct dataDir in the inventory.`
 }
 
-function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): Verdict {
-  const wrong = (why: string, wayOut: string): Verdict => ({ kind: 'wrong', why, wayOut, otherData: false })
+function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): StartVerdict {
+  const wrong = (why: string, wayOut: string): StartVerdict => ({
+    kind: 'wrong',
+    why,
+    wayOut,
+    otherData: false,
+  })
   const { address, config, dataDir } = layout
   if (own.log !== undefined && own.log !== '')
     return wrong(
@@ -80,7 +85,7 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): Verdict 
  * Returns true if a listener may serve an address. The inventory's address may be translated to another one of the
  * host, so only the port and loopback addresses are checked.
  */
-function serves(listens: readonly Listener[], address: string, port: number): boolean {
+function serves(listens: readonly ListenAddress[], address: string, port: number): boolean {
   return listens.some(
     (each) =>
       each.port === port && (isFor(each, address) || (!isLoopback(each.address) && !isLoopback(address))),
@@ -88,7 +93,7 @@ function serves(listens: readonly Listener[], address: string, port: number): bo
 }
 
 /** Returns true if a listener serves an address for certain. A DNS name matches any address but loopback. */
-function isFor({ address: at }: Listener, address: string): boolean {
+function isFor({ address: at }: ListenAddress, address: string): boolean {
   if (/^[0.:]+$/.test(at) || normalAddress(at) === normalAddress(address)) return true
   return isIP(address) === 0 && isLoopback(at) === isLoopback(address)
 }

@@ -7,8 +7,15 @@ import type { Precondition } from '../../engine/action/action.ts'
 export const ofTheMembership: Pick<Precondition<never>, 'establishedBy' | 'onAnyHost'> = {
   onAnyHost: true,
   establishedBy: [
-    ...['etcd.member.add', 'etcd.member.update', 'etcd.member.promote', 'etcd.member.remove'],
-    ...['etcd.member.withdraw', 'service.start', 'service.startTogether', 'service.restart'],
-    ...['service.join', 'etcd.bootstrap.start'],
+    'etcd.member.add',
+    'etcd.member.update',
+    'etcd.member.promote',
+    'etcd.member.remove',
+    'etcd.member.withdraw',
+    'service.start',
+    'service.startTogether',
+    'service.restart',
+    'service.join',
+    'etcd.bootstrap.start',
   ],
 }

@@ -3,12 +3,12 @@ import { uncapitalized } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import {
   compareLogEnds,
-  dataDirectories,
+  readDataDirectories,
   type DataDirectories,
   type LogEnd,
   logEnd,
 } from '../host/data-directories.ts'
-import { lastRanHere } from '../host/last-ran-here.ts'
+import { checkLastRanHere } from '../host/last-ran-here.ts'
 import type { DataPlace } from '../../host/files/names.ts'
 import type { Identity } from '../host/wal-head.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -29,7 +29,7 @@ import { isMadeBy } from '../../host/inspect/made-by-run.ts'
  * violate raft and can lose acknowledged writes, so every start makes this check. Returns the identity of the data on
  * the host.
  */
-export async function refuseSecondInstance(context: ActionContext, at: Place): Promise<Identity> {
+export async function refuseSecondInstance(context: ActionContext, at: ClusterHost): Promise<Identity> {
   const facts = await startFacts(context, at)
   const answer = isOnlyInstance(facts)
   if (answer.is !== 'yes')
@@ -40,7 +40,7 @@ export async function refuseSecondInstance(context: ActionContext, at: Place): P
   return identity
 }
 
-export interface Place {
+export interface ClusterHost {
   readonly cluster: string
   readonly host: string
   /**
@@ -160,14 +160,14 @@ function placeKey(host: string, path: string): string {
   return `${host}:${path}`
 }
 
-async function startFacts(context: ActionContext, place: Place): Promise<StartFacts> {
+async function startFacts(context: ActionContext, place: ClusterHost): Promise<StartFacts> {
   const { cluster: name, host } = place
   const cluster = clusterNamed(context.inventory, name)
   const layout = layoutOn(cluster, host)
   const etcd = context.cluster(name)
   const otherHosts = etcd.hosts.filter((other) => other !== host)
   const [own, others, membership] = await Promise.all([
-    dataDirectories(context.host(host), layout),
+    readDataDirectories(context.host(host), layout),
     Promise.all(otherHosts.map((other) => otherHost(context, etcd, other, layoutOn(cluster, other)))),
     membershipWithout(etcd, otherHosts, context.signal),
   ])
@@ -199,11 +199,11 @@ async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly
  */
 async function excusedHosts(
   context: ActionContext,
-  { host, acknowledged = [] }: Place,
+  { host, acknowledged = [] }: ClusterHost,
   data: DataPlace,
   others: readonly string[],
 ): Promise<readonly string[]> {
-  if (await lastRanHere(context.host(host), data, context.run)) return others
+  if (await checkLastRanHere(context.host(host), data, context.run)) return others
   if (context.quorum !== 'lost') return []
   return (await isMadeBy(context.host(host), data.dataDir, context.run)) ? others : acknowledged
 }
@@ -215,7 +215,7 @@ async function otherHost(
   data: DataPlace,
 ): Promise<OtherHost> {
   const [directories, status] = await Promise.allSettled([
-    dataDirectories(context.host(host), data),
+    readDataDirectories(context.host(host), data),
     etcd.endpoint(host).status({ signal: context.signal }),
   ])
   return {

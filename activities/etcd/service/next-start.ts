@@ -9,8 +9,8 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { minorOf } from '../client/versions.ts'
 import { naming, readConfig } from '../config/config-file.ts'
 import { tlsPaths } from '../config/model-settings.ts'
-import { mountsOn, pathOnHost } from '../config/mounts.ts'
-import { refusedSettings } from '../config/refused-settings.ts'
+import { readMounts, pathOnHost } from '../config/mounts.ts'
+import { findRefusedSettings } from '../config/refused-settings.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
 import { podCanStart } from '../managers/static-pod.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
@@ -33,7 +33,7 @@ export interface Planned {
  * program, its certificates and its directories. Only reads, and works while etcd is down. A host that cannot be read
  * gives a finding of unknown severity.
  */
-export async function nextStartFindings(
+export async function checkNextStart(
   context: ActionContext,
   where: Where,
   planned: Planned = {},
@@ -78,7 +78,7 @@ async function readNextStart(
   layout: EtcdLayout,
   planned: Planned,
 ): Promise<Omit<NextStart, 'member' | 'clusterVersion'>> {
-  const reads = [readConfig(host, layout), readStartSources(host, layout), mountsOn(host, layout)] as const
+  const reads = [readConfig(host, layout), readStartSources(host, layout), readMounts(host, layout)] as const
   await waitForAll<unknown>(reads)
   const [written, found, mounts] = await Promise.all(reads)
   const isNew = planned.config !== undefined
@@ -105,11 +105,17 @@ async function readNextStart(
   const runsProgram = program !== undefined && program.version !== '' && !next.inContainer && tried.length > 0
   const [files, refused] = await Promise.all([
     readStartFiles(host, layout, asked),
-    runsProgram ? refusedSettings(host, program.path, tried) : [],
+    runsProgram ? findRefusedSettings(host, program.path, tried) : [],
   ])
   const comparable = running !== undefined && !running.settings.has('config-file')
   return {
-    ...{ host: host.name, layout, sources, next, files, refused, nowMs: Date.now() },
+    host: host.name,
+    layout,
+    sources,
+    next,
+    files,
+    refused,
+    nowMs: Date.now(),
     hasConfig: text !== undefined,
     // etcd resolves a relative path in a directory that is unknown here.
     pathsKnown: pathsKnown && !/^[^/]/.test(asked.dataDir),

@@ -8,10 +8,10 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import { canStoreJob } from '../../host/inspect/work-directory.ts'
 import { EtcdError } from '../client/errors.ts'
 import { asChanges } from '../config/config-plan.ts'
-import { serviceFacts } from '../managers/proof.ts'
+import { readServiceFacts } from '../managers/proof.ts'
 import { refuseStaticPod } from '../managers/static-pod.ts'
 import { outsideUnit } from './judge-next-start.ts'
-import { isStartSound, nextStartFindings } from './next-start.ts'
+import { isStartSound, checkNextStart } from './next-start.ts'
 import type { StartFinding } from './start-finding.ts'
 import { readStartSources } from './start-sources.ts'
 import { placeOf, type Where } from './stopping.ts'
@@ -47,8 +47,13 @@ export function onHosts(
 }
 
 const changeTheFiles = [
-  ...['etcd.config.set', 'etcd.config.restore', 'etcd.certificates.put', 'etcd.certificates.restore'],
-  ...['etcd.binary.match', 'etcd.binary.switch', 'etcd.binary.restore'],
+  'etcd.config.set',
+  'etcd.config.restore',
+  'etcd.certificates.put',
+  'etcd.certificates.restore',
+  'etcd.binary.match',
+  'etcd.binary.switch',
+  'etcd.binary.restore',
 ]
 const changeTheStart = [...changeTheFiles, 'etcd.config.write', 'service.enable']
 
@@ -113,7 +118,7 @@ export const restartSound: Precondition<Where> = {
   requires: soundStart,
   inputs: ['cluster', 'host'],
   establishedBy: changeTheStart,
-  check: async (where, context) => isStartSound(await nextStartFindings(context, where)),
+  check: async (where, context) => isStartSound(await checkNextStart(context, where)),
 }
 
 /** The reads that are under way, so that the preconditions of one step ask the host once. */
@@ -122,8 +127,7 @@ const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFin
 function sharedFindings({ cluster, host }: Where, context: ActionContext): Promise<readonly StartFinding[]> {
   const reads = reading.get(context) ?? new Map<string, Promise<readonly StartFinding[]>>()
   const key = `${cluster} ${host}`
-  const read =
-    reads.get(key) ?? nextStartFindings(context, { cluster, host }).finally(() => reads.delete(key))
+  const read = reads.get(key) ?? checkNextStart(context, { cluster, host }).finally(() => reads.delete(key))
   reading.set(context, reads.set(key, read))
   return read
 }
@@ -131,7 +135,7 @@ function sharedFindings({ cluster, host }: Where, context: ActionContext): Promi
 /** Returns true if etcd is seen to run with its data. A start then does nothing, as in the undo of a stop that failed. */
 export async function runsAlready(where: Where, context: ActionContext): Promise<boolean> {
   const { host, layout } = placeOf(where, context)
-  const facts = await attempt(() => serviceFacts(host, layout))
+  const facts = await attempt(() => readServiceFacts(host, layout))
   return 'value' in facts && facts.value.service === 'running' && facts.value.dataDir === 'open'
 }
 
@@ -150,7 +154,7 @@ export const comesBack: Precondition<Stop> = {
   check: async (stop, context) => {
     const member = memberOn(clusterNamed(context.inventory, stop.cluster), stop.host)
     if (stop.forGood || context.quorum === 'lost' || member === undefined) return runsInItsUnit(stop, context)
-    const findings = await nextStartFindings(context, stop, { changes: asChanges(stop.settings) })
+    const findings = await checkNextStart(context, stop, { changes: asChanges(stop.settings) })
     const answer = isStartSound(
       findings.filter(({ kind }) => kind !== 'certificate' || !stop.newCertificates),
     )

@@ -4,7 +4,7 @@ import { inTurn } from '../managers/scripts.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
-import { placeOf, servingOn, stopCommand } from './stopping.ts'
+import { placeOf, checkServing, stopCommand } from './stopping.ts'
 
 export const serviceRestart = defineAction({
   name: 'service.restart',
@@ -32,7 +32,7 @@ export const serviceRestart = defineAction({
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
-    const serving = await servingOn(asked, context)
+    const serving = await checkServing(asked, context)
     // A member that serves with its data cannot have a second instance. Data at rest can.
     const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
     const proven = await startEtcd(context, {

@@ -34,7 +34,7 @@ export interface StartFiles {
   readonly unknownUser: boolean
 }
 
-interface Asked {
+interface StartFilesRequest {
   readonly tls: readonly TlsFile[]
   /** Options of `setpriv` for etcd's user, a user of the host as `NAME:GROUP`, or "" for the user of the command. */
   readonly user: string
@@ -47,7 +47,7 @@ interface Asked {
 export async function readStartFiles(
   host: RemoteHost,
   layout: EtcdLayout,
-  asked: Asked,
+  asked: StartFilesRequest,
 ): Promise<StartFiles> {
   const { tls, user, dataDir, walDir } = asked
   const certificateOf = (flag: string) =>

@@ -2,19 +2,19 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { notBindable } from '../../host/inspect/bindable.ts'
-import { certificateObstacles } from '../config/certificates.ts'
+import { findUnbindable } from '../../host/inspect/bindable.ts'
+import { checkCertificateFiles } from '../config/certificates.ts'
 import { settingsIn } from '../config/config-file.ts'
-import { plannedConfig } from '../config/config-plan.ts'
+import { planConfig } from '../config/config-plan.ts'
 import { initialClusterText } from '../config/member-settings.ts'
-import { peerUrlsFor } from '../config/member-urls.ts'
-import { missingCertificates } from '../config/pod-certificates.ts'
+import { findPeerUrls } from '../config/member-urls.ts'
+import { findMissingCertificates } from '../config/pod-certificates.ts'
 import { configWritable } from '../config/preconditions.ts'
 import { readSettings } from '../config/settings-on-host.ts'
-import { nextStartFindings } from './next-start.ts'
+import { checkNextStart } from './next-start.ts'
 import { findingText, type StartFindingKind } from './start-finding.ts'
 
-interface Asked {
+interface StartRequest {
   readonly member: string
   /** The host whose configuration is the model. */
   readonly from: string
@@ -27,7 +27,7 @@ interface Asked {
 /** Returns the reasons why a member that is new on a host would not start there, one sentence each. */
 export async function startObstacles(
   cluster: Cluster,
-  asked: Asked,
+  asked: StartRequest,
   context: ActionContext,
 ): Promise<Record<'certificates' | 'configuration', readonly string[]>> {
   const placeOf = (name: string) => ({ name, layout: layoutOn(cluster, name) })
@@ -36,10 +36,10 @@ export async function startObstacles(
   const [own, settings] = await Promise.all(
     [to, from].map(({ name, layout }) => readSettings(hostNamed(name), layout)),
   )
-  const areMade = await missingCertificates(cluster, to.name, own ?? settings ?? new Map(), hostNamed)
+  const areMade = await findMissingCertificates(cluster, to.name, own ?? settings ?? new Map(), hostNamed)
   const certificates = areMade
     ? []
-    : await certificateObstacles({ cluster, to, own, model: { of: from, settings } }, hostNamed)
+    : await checkCertificateFiles({ cluster, to, own, model: { of: from, settings } }, hostNamed)
   const ignored = [
     ...(areMade || certificates.length > 0 ? (['certificate'] as const) : []),
     ...(asked.hasProgram ? [] : (['program', 'refused-setting'] as const)),
@@ -50,16 +50,16 @@ export async function startObstacles(
 /** `ignored` are findings that are reported elsewhere, or that the run removes. */
 async function configurationObstacles(
   cluster: Cluster,
-  { member, from, to, canListen }: Asked,
+  { member, from, to, canListen }: StartRequest,
   ignored: readonly StartFindingKind[],
   context: ActionContext,
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, to)
   const planned = await attempt(async () => {
     const initialCluster = initialClusterText({
-      [member]: await peerUrlsFor(context, cluster, { from, host: to }),
+      [member]: await findPeerUrls(context, cluster, { from, host: to }),
     })
-    return plannedConfig(
+    return planConfig(
       cluster,
       { member, host: to, from, initialCluster, state: 'existing', settings: {} },
       context,
@@ -72,8 +72,8 @@ async function configurationObstacles(
   const addresses = urls.flatMap((url) => /^https?:\/\/(.*:\d+)$/.exec(url)?.[1] ?? [])
   const where = { cluster: cluster.name, host: to }
   const [unbound, findings, writable] = await Promise.all([
-    canListen ? notBindable(context.host(to), layout.binDir, addresses) : [],
-    nextStartFindings(context, where, { config: { text, member } }),
+    canListen ? findUnbindable(context.host(to), layout.binDir, addresses) : [],
+    checkNextStart(context, where, { config: { text, member } }),
     configWritable.check(where, context),
   ])
   // The run lifts the fence and brings the data. The configuration may be the unit or the start script itself.

@@ -6,7 +6,7 @@ import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { serviceManager, serviceState } from '../managers/manager.ts'
+import { serviceManager, readServiceState } from '../managers/manager.ts'
 import { withRecentLog } from '../managers/recent-log.ts'
 import { lookScript, lookWords, startedIn, untouched } from './started-etcd.ts'
 import { correctData, judgeStarted } from './judge-started.ts'
@@ -98,7 +98,7 @@ async function explained(context: ActionContext, start: Start, failed: unknown):
 /** Throws `ActionError` if etcd has exited after its start. Otherwise the host just does not show its processes. */
 async function throwIfStopped(context: ActionContext, start: Start, output: string): Promise<void> {
   const { host, layout, part } = start
-  const state = await serviceState(host, layout)
+  const state = await readServiceState(host, layout)
   if (state === 'running') return
   await forgetJob(host, jobKey(context, part))
   const error = new ActionError(`etcd was started on ${host.name} and died a moment later. ${output}`.trim())

@@ -10,14 +10,14 @@ export interface StartedEtcd {
   readonly database: string
   /** The path of the open log, as the process sees it; "" for the expected one, and `undefined` if no log is open. */
   readonly log: string | undefined
-  readonly listens: readonly Listener[]
+  readonly listens: readonly ListenAddress[]
   /** True if the process has its own network, as in a container. Its ports then differ from those of the host. */
   readonly ownNetwork: boolean
   /** The ID of the member that the log belongs to, lower-case hex. Known only for the expected log. */
   readonly memberId: string | undefined
 }
 
-export interface Listener {
+export interface ListenAddress {
   readonly address: string
   readonly port: number
 }
@@ -49,7 +49,7 @@ export function startedIn(output: string): readonly StartedEtcd[] {
  * words.
  * Source: Linux, `get_tcp4_sock` and `get_tcp6_sock`: each word of an address in the byte order of the machine.
  */
-export function listenerIn(text: string): Listener {
+export function listenerIn(text: string): ListenAddress {
   const [words = '', port = ''] = text.split(':')
   const bytes = (words.match(/.{8}/g) ?? []).flatMap((word) => [...Buffer.from(word, 'hex')].toReversed())
   const address =

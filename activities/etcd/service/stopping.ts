@@ -2,7 +2,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { dataDirectories } from '../host/data-directories.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
 import { noteStopWords } from '../host/last-ran-here.ts'
 import type { Identity } from '../host/wal-head.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -30,12 +30,12 @@ export interface Serving {
 }
 
 /** Returns the member that serves on a host. */
-export async function servingOn(where: Where, context: ActionContext): Promise<Serving> {
+export async function checkServing(where: Where, context: ActionContext): Promise<Serving> {
   const { host, layout } = placeOf(where, context)
   const { signal } = context
   const [status, { inPlace }] = await Promise.all([
     ifAnswered(context.cluster(where.cluster).endpoint(where.host).status({ signal })),
-    dataDirectories(host, layout),
+    readDataDirectories(host, layout),
   ])
   const memberId = status === undefined || status.leader === '0' ? undefined : status.memberId
   const identity = inPlace?.identity

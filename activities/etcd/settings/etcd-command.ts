@@ -1,10 +1,10 @@
 import { isBoolean } from './flag-kinds.ts'
 import { shellCommands } from './shell-words.ts'
-import type { Edit, Setting, Slot } from './settings-text.ts'
+import type { SettingsEdit, Setting, Slot } from './settings-text.ts'
 import { inside, type Word } from './word.ts'
 
 /** The command that starts etcd. */
-export interface Command {
+export interface EtcdCommand {
   readonly words: readonly Word[]
   /** The index of the word `etcd`, or -1 if all words are flags. */
   readonly at: number
@@ -29,10 +29,10 @@ export function withShells(commands: Commands, variables: ReadonlyMap<string, Wo
  * flag is usually the value of that flag, as in `--data-dir /var/lib/etcd`. It counts as the program only if there is
  * no other, as in `setpriv --clear-groups /opt/etcd`.
  */
-export function etcdCommand(commands: Commands): Command | undefined {
+export function etcdCommand(commands: Commands): EtcdCommand | undefined {
   const printsOnly = ({ text }: Word) => /^--?(version|help)$/.test(text)
   const starting = commands.filter((words) => !words.some(printsOnly))
-  const afterFlag = ({ words, at }: Command) => {
+  const afterFlag = ({ words, at }: EtcdCommand) => {
     const before = words[at - 1]?.text ?? ''
     return isFlag(before) && !before.includes('=')
   }
@@ -44,7 +44,7 @@ export function etcdCommand(commands: Commands): Command | undefined {
 }
 
 /** Returns every word that may be the program etcd, ordered by the number of flags after it. */
-function etcdsIn(commands: Commands): readonly Command[] {
+function etcdsIn(commands: Commands): readonly EtcdCommand[] {
   const found = commands.flatMap((words) =>
     words.flatMap(({ text }, at) => {
       if (isFlag(text) || !/(?:^|\/)etcd$/.test(text.replace(/^[@:+!|-]+/, ''))) return []
@@ -72,7 +72,7 @@ function mayPrecede(text: string): boolean {
  * Returns the flags of etcd. Flags before the word `etcd` belong to another program, as in `setpriv --reuid=etcd`. The
  * value of a flag follows `=` or is the next word.
  */
-export function flagSlots(text: string, { words, at }: Command): readonly Slot[] {
+export function flagSlots(text: string, { words, at }: EtcdCommand): readonly Slot[] {
   const slots: Slot[] = []
   for (let index = at + 1; index < words.length; index++) {
     const word = words[index]
@@ -107,9 +107,9 @@ function gap(text: string, before: Word | undefined, word: Word): string | undef
 /** Adds flags after the last word of the command. Each flag gets its own line if the existing ones have. */
 export function withFlags(
   text: string,
-  { words, at }: Command,
+  { words, at }: EtcdCommand,
   missing: readonly Setting[],
-): readonly Edit[] {
+): readonly SettingsEdit[] {
   const last = words.at(-1)
   if (!last) return []
   const gaps = words.slice(at + 1).flatMap((word, index) => gap(text, words[at + index], word) ?? [])

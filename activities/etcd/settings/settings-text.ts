@@ -7,24 +7,24 @@
 export type SettingChanges = Readonly<Record<string, string | null>>
 
 /** Replaces a range of a text. */
-export interface Edit {
+export interface SettingsEdit {
   readonly start: number
   readonly end: number
   readonly text: string
 }
 
 /** The source of a setting: a command-line flag, an environment variable or etcd's configuration file. */
-export type Way = 'flag' | 'variable' | 'file'
+export type SettingSource = 'flag' | 'variable' | 'file'
 
 /** One place in a text that gives a setting its value. */
 export interface Slot {
   readonly flag: string
   readonly value: string
-  readonly way: Way
+  readonly way: SettingSource
   /** True if only the host knows the value, because it comes from a command or from a variable set elsewhere. */
   readonly open: boolean
-  readonly write: (value: string) => Edit
-  readonly drop: Edit
+  readonly write: (value: string) => SettingsEdit
+  readonly drop: SettingsEdit
 }
 
 /** A parsed configuration text. */
@@ -32,7 +32,7 @@ export interface SettingsText {
   /** If a setting occurs twice, the last slot wins. */
   readonly slots: readonly Slot[]
   /** Adds settings that have no slot yet. */
-  readonly add: (missing: readonly Setting[]) => readonly Edit[]
+  readonly add: (missing: readonly Setting[]) => readonly SettingsEdit[]
 }
 
 export type Setting = readonly [flag: string, value: string]
@@ -63,7 +63,7 @@ export function changed(text: string, { slots, add }: SettingsText, changes: Set
   return spliced(text, [...edits, ...(missing.length > 0 ? add(missing) : [])])
 }
 
-export function spliced(text: string, edits: readonly Edit[]): string {
+export function spliced(text: string, edits: readonly SettingsEdit[]): string {
   const backwards = edits.toSorted((a, b) => b.start - a.start || b.end - a.end)
   return backwards.reduce(
     (result, edit) => result.slice(0, edit.start) + edit.text + result.slice(edit.end),

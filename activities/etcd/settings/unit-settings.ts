@@ -3,7 +3,7 @@ import { etcdCommand, flagSlots, withFlags, withShells } from './etcd-command.ts
 import type { SettingsText } from './settings-text.ts'
 import { unitWords } from './unit-words.ts'
 import { type Assignment, variableSlots } from './variable-slots.ts'
-import { assigned, type Place } from './word.ts'
+import { assigned, type TextRange } from './word.ts'
 
 /**
  * Reads the flags and variables of etcd from `ExecStart` and `Environment` of a systemd unit. Throws `ActionError` if
@@ -35,7 +35,7 @@ export function unitSettings(
   }
 }
 
-interface Directive extends Place {
+interface Directive extends TextRange {
   readonly key: string
   /** The start of its value. */
   readonly from: number

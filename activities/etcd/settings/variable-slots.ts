@@ -1,12 +1,12 @@
 import { flagSlots } from './etcd-command.ts'
-import { type Edit, flagOf, type Slot } from './settings-text.ts'
-import { inside, type Place, tail, type Word } from './word.ts'
+import { type SettingsEdit, flagOf, type Slot } from './settings-text.ts'
+import { inside, type TextRange, tail, type Word } from './word.ts'
 
 /** A word such as `NAME=VALUE`. */
 export interface Assignment {
   readonly word: Word
   /** The range that is removed with the setting. */
-  readonly whole: Place
+  readonly whole: TextRange
 }
 
 /**
@@ -24,7 +24,7 @@ export function variableSlots(
     if (holdsFlags.test(name)) return flagSlots(text, { words: inside(value, words(value.text)), at: -1 })
     const flag = flagOf(name)
     if (flag === undefined) return []
-    const write = (to: string): Edit => ({
+    const write = (to: string): SettingsEdit => ({
       start: word.start,
       end: word.end,
       text: `${head}${word.quoted(to)}`,

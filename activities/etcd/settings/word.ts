@@ -1,5 +1,5 @@
 /** A range of a text. */
-export interface Place {
+export interface TextRange {
   readonly start: number
   readonly end: number
 }
@@ -7,11 +7,11 @@ export interface Place {
 /**
  * A word of a command or an assignment. It may be part of another word, such as the flag in `sh -c "etcd --name a"`.
  */
-export interface Word extends Place {
+export interface Word extends TextRange {
   /** The word without quotes and escapes. */
   readonly text: string
   /** The place in the source of each character of `text`. An expanded variable has one place for all its characters. */
-  readonly places: readonly Place[]
+  readonly places: readonly TextRange[]
   /** True if only the host knows the value, as for `$(hostname)`. `text` then contains the expression itself. */
   readonly open: boolean
   /** Quotes a value that replaces this word. */
@@ -23,7 +23,7 @@ export interface Word extends Place {
 /** A part of a word with one kind of quoting. */
 export interface Piece {
   readonly text: string
-  readonly places: readonly Place[]
+  readonly places: readonly TextRange[]
   readonly open: boolean
   readonly end: number
 }
@@ -34,7 +34,7 @@ export function piece(text: string, start: number, end: number, open = false): P
 }
 
 export function joined(pieces: readonly Piece[], end: number): Piece {
-  const places: Place[] = []
+  const places: TextRange[] = []
   let text = ''
   let open = false
   for (const each of pieces) {
@@ -54,7 +54,7 @@ export function tail(word: Word, from: number): Word {
 
 /** Converts words inside the text of another word, so that their places and quoting fit the source. */
 export function inside(outer: Word, words: readonly Word[]): readonly Word[] {
-  const at = ({ start, end }: Place): Place => ({
+  const at = ({ start, end }: TextRange): TextRange => ({
     start: outer.places[start]?.start ?? outer.end,
     end: outer.places[Math.max(start, end - 1)]?.end ?? outer.end,
   })

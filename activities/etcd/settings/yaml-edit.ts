@@ -1,7 +1,7 @@
 import { entryOf, type YamlEntry, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import { lineStart, newlineOf, nextLine } from './lines.ts'
-import { type Edit, spliced } from './settings-text.ts'
+import { type SettingsEdit, spliced } from './settings-text.ts'
 
 export type MapNode = Extract<YamlNode, { kind: 'map' }>
 
@@ -48,7 +48,7 @@ function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry): De
 }
 
 /** Removes an entry. A map without entries becomes `{}`, because etcd rejects a section without a value. */
-function without(text: string, map: MapNode, entry: YamlEntry, holder?: YamlEntry): readonly Edit[] {
+function without(text: string, map: MapNode, entry: YamlEntry, holder?: YamlEntry): readonly SettingsEdit[] {
   if (isFlow(text, map)) return [rewritten(text, map, entry.key, null)]
   const start = lineStart(text, entry.keyRange.start)
   const removal = { start, end: nextLine(text, valueEnd(text, entry)), text: '' }
@@ -57,7 +57,7 @@ function without(text: string, map: MapNode, entry: YamlEntry, holder?: YamlEntr
   return [removal, { start: colon, end: colon, text: ' {}' }]
 }
 
-function written(text: string, entry: YamlEntry, value: string): Edit {
+function written(text: string, entry: YamlEntry, value: string): SettingsEdit {
   const { value: node, keyRange } = entry
   const empty = node.kind === 'scalar' && node.value === null && node.range.end <= node.range.start
   const colon = text.indexOf(':', keyRange.end)
@@ -68,7 +68,7 @@ function written(text: string, entry: YamlEntry, value: string): Edit {
 }
 
 /** Adds a value to a section that is empty. */
-function below(text: string, entry: YamlEntry, place: readonly string[], value: string): Edit {
+function below(text: string, entry: YamlEntry, place: readonly string[], value: string): SettingsEdit {
   if (entry.value.kind !== 'scalar' || entry.value.value !== null)
     throw new ActionError(`${entry.key} must contain settings, and has another value. Correct it first.`)
   return inserted(text, nextLine(text, entry.keyRange.end), place, value, `${indentOf(text, entry)}  `)
@@ -103,14 +103,20 @@ function documentEnd(text: string): number {
 }
 
 /** Inserts an entry with its sections. `at` is the start of a line or the end of the text. */
-function inserted(text: string, at: number, place: readonly string[], value: string, indent: string): Edit {
+function inserted(
+  text: string,
+  at: number,
+  place: readonly string[],
+  value: string,
+  indent: string,
+): SettingsEdit {
   const newline = newlineOf(text)
   const before = at > 0 && text[at - 1] !== '\n' ? newline : ''
   const lines = place.map((key, depth) => `${indent}${'  '.repeat(depth)}${key}:`)
   return { start: at, end: at, text: `${before}${lines.join(newline)} ${value}${newline}` }
 }
 
-function rewritten(text: string, map: MapNode, key: string, value: string | null): Edit {
+function rewritten(text: string, map: MapNode, key: string, value: string | null): SettingsEdit {
   const entries = map.entries.flatMap((entry) => {
     const name = text.slice(entry.keyRange.start, entry.keyRange.end)
     if (entry.key !== key)

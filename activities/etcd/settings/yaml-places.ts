@@ -9,8 +9,13 @@ import { compareVersions } from '../client/versions.ts'
 export type YamlPlace = readonly string[]
 
 const tls = [
-  ...['cert-file', 'key-file', 'client-cert-file', 'client-key-file', 'client-cert-auth'],
-  ...['trusted-ca-file', 'auto-tls'],
+  'cert-file',
+  'key-file',
+  'client-cert-file',
+  'client-key-file',
+  'client-cert-auth',
+  'trusted-ca-file',
+  'auto-tls',
 ]
 
 const client = ['discovery-config', 'client'] as const
@@ -42,10 +47,20 @@ const places: ReadonlyMap<string, YamlPlace> = new Map<string, YamlPlace>([
 
 /** Flags that have no key in any version. */
 const flagsOnly: ReadonlySet<string> = new Set([
-  ...['client-crl-file', 'peer-crl-file', 'config-file', 'discovery-fallback', 'version'],
-  ...['raft-read-timeout', 'raft-write-timeout', 'experimental-peer-skip-client-san-verification'],
-  ...['proxy', 'proxy-dial-timeout', 'proxy-failure-wait', 'proxy-read-timeout'],
-  ...['proxy-refresh-interval', 'proxy-write-timeout'],
+  'client-crl-file',
+  'peer-crl-file',
+  'config-file',
+  'discovery-fallback',
+  'version',
+  'raft-read-timeout',
+  'raft-write-timeout',
+  'experimental-peer-skip-client-san-verification',
+  'proxy',
+  'proxy-dial-timeout',
+  'proxy-failure-wait',
+  'proxy-read-timeout',
+  'proxy-refresh-interval',
+  'proxy-write-timeout',
 ])
 
 /** The first versions with a key for flags that had none before. */

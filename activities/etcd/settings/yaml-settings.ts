@@ -48,14 +48,14 @@ function settingsAt({ entries }: MapNode, path: YamlPlace): readonly (readonly [
     const place = [...path, key]
     if (value.kind === 'map') return settingsAt(value, place)
     const flag = flagAt(place)
-    const text = flag === undefined ? undefined : textOf(flag, value)
+    const text = flag === undefined ? undefined : flagValue(flag, value)
     return flag === undefined || text === undefined
       ? []
       : [[flag, { value: text, way: 'file', open: false }] as const]
   })
 }
 
-function textOf(flag: string, node: Exclude<YamlNode, MapNode>): string | undefined {
+function flagValue(flag: string, node: Exclude<YamlNode, MapNode>): string | undefined {
   if (node.kind === 'list')
     return node.items.map((item) => (item.kind === 'scalar' ? String(item.value ?? '') : '')).join(',')
   if (node.value === null) return undefined
@@ -70,8 +70,12 @@ function asBoolean(text: string): string {
 }
 
 const lists: ReadonlySet<string> = new Set([
-  ...['cipher-suites', 'log-outputs', 'discovery-endpoints', 'client-cert-allowed-hostname'],
-  ...['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'],
+  'cipher-suites',
+  'log-outputs',
+  'discovery-endpoints',
+  'client-cert-allowed-hostname',
+  'peer-cert-allowed-cn',
+  'peer-cert-allowed-hostname',
 ])
 
 function yamlValue(flag: string, value: string): string {

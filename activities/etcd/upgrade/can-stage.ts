@@ -5,16 +5,16 @@ import { type Answer, no, unlessProblems } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { imageOn, presentImage } from './pod-image.ts'
+import { readImage, findPresentImage } from './pod-image.ts'
 import {
-  localPrograms,
+  readLocalPrograms,
   programNames,
   type Programs,
-  remotePrograms,
+  readRemotePrograms,
   type StagedPrograms,
 } from './programs.ts'
 
-export interface Source {
+export interface ProgramSource {
   /** On the worker's machine. */
   readonly directory: string
   readonly programs: Programs
@@ -25,7 +25,7 @@ export interface Staging {
   readonly host: string
   readonly version: string
   /** Missing if the worker's machine does not have the version. */
-  readonly source?: Source
+  readonly source?: ProgramSource
   /** The image of this version, for a static pod. */
   readonly image?: string
 }
@@ -33,10 +33,13 @@ export interface Staging {
 export const isPod = (cluster: Cluster, host: string): boolean =>
   layoutOn(cluster, host).service.manager === 'static-pod'
 
-export async function sourceOf({ binaries }: Cluster, version: string): Promise<Source | undefined> {
+export async function findProgramSource(
+  { binaries }: Cluster,
+  version: string,
+): Promise<ProgramSource | undefined> {
   if (binaries === undefined) return undefined
   const directory = join(binaries, version)
-  const programs = await localPrograms(directory)
+  const programs = await readLocalPrograms(directory)
   return programs && { directory, programs }
 }
 
@@ -65,8 +68,12 @@ export async function canStage(context: ActionContext, staging: Staging): Promis
   const pod = isPod(cluster, host)
   // This throws unless a manifest names a version and the container runtime answers.
   if (pod)
-    await imageOn(context, { host, present: (await presentImage(context, cluster, host)).image, version })
-  const there = await remotePrograms(remote, directory)
+    await readImage(context, {
+      host,
+      present: (await findPresentImage(context, cluster, host)).image,
+      version,
+    })
+  const there = await readRemotePrograms(remote, directory)
   if (there) return unlessProblems([whyUnusable(staging, directory, there)])
   const missing = pod ? undefined : whyNoSource(staging, directory)
   if (missing !== undefined) return no(missing)

@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import { type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { logsElsewhere } from '../config/logs-elsewhere.ts'
+import { findLogsElsewhere } from '../config/logs-elsewhere.ts'
 import { readMember } from '../config/settings-on-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { replacements } from './known-flags.ts'
-import { etcdProgram } from './programs.ts'
-import { type RefusedSetting, refusedSettings, type Setting } from '../config/refused-settings.ts'
+import { readEtcdProgram } from './programs.ts'
+import { type RefusedSetting, findRefusedSettings, type TriedSetting } from '../config/refused-settings.ts'
 import { versionDirectory } from './can-stage.ts'
 import { canSwitch } from './switch.ts'
 
@@ -29,7 +29,7 @@ export const binaryCheck = defineAction({
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.7.3' },
   run: async ({ cluster, host, version }, context) => {
-    const { staged, problems } = await settingsCheck(
+    const { staged, problems } = await checkSettings(
       context,
       clusterNamed(context.inventory, cluster),
       host,
@@ -41,14 +41,14 @@ export const binaryCheck = defineAction({
 
 export interface SettingsCheck {
   readonly staged: boolean
-  readonly settings: readonly Setting[]
+  readonly settings: readonly TriedSetting[]
   readonly problems: readonly string[]
   /** Settings that this version ignores because their names have changed, one sentence each. */
   readonly warnings: readonly string[]
 }
 
 /** Checks whether a staged version accepts the settings of a host's etcd. Cannot check a version that is not staged. */
-export async function settingsCheck(
+export async function checkSettings(
   context: ActionContext,
   cluster: Cluster,
   host: string,
@@ -56,15 +56,15 @@ export async function settingsCheck(
 ): Promise<SettingsCheck> {
   const directory = versionDirectory(cluster, host, version)
   const remote = context.host(host)
-  const staged = await etcdProgram(remote, directory)
+  const staged = await readEtcdProgram(remote, directory)
   const [settings, elsewhere, switchable] = await Promise.all([
-    settingsOf(remote, layoutOn(cluster, host)),
-    logsElsewhere(context, cluster, [host]),
+    readCheckedSettings(remote, layoutOn(cluster, host)),
+    findLogsElsewhere(context, cluster, [host]),
     canSwitch(context, cluster, host, version),
   ])
   const obstacles = [...elsewhere, ...(switchable.is === 'yes' ? [] : [switchable.why])]
   if (staged?.version !== version) return { staged: false, settings, problems: obstacles, warnings: [] }
-  const refused = await refusedSettings(remote, `${directory}/etcd`, settings)
+  const refused = await findRefusedSettings(remote, `${directory}/etcd`, settings)
   const instead = await insteadOf(remote, `${directory}/etcd`, refused)
   return {
     staged: true,
@@ -87,7 +87,10 @@ export async function settingsCheck(
 }
 
 /** Returns the settings in a member's configuration file, and those of its running process. */
-export async function settingsOf(host: RemoteHost, layout: EtcdLayout): Promise<readonly Setting[]> {
+export async function readCheckedSettings(
+  host: RemoteHost,
+  layout: EtcdLayout,
+): Promise<readonly TriedSetting[]> {
   const { found, running } = await readMember(host, layout)
   const all = [...(found ?? []), ...(running ?? [])].map(([flag, { value, way }]) => ({ flag, value, way }))
   return [...new Map(all.map((setting) => [`${setting.flag}=${setting.value}`, setting])).values()]
@@ -104,7 +107,7 @@ async function insteadOf(
     return other ? [{ for: flag, ...other }] : []
   })
   if (options.length === 0) return new Map()
-  const refusedOptions = await refusedSettings(host, program, options)
+  const refusedOptions = await findRefusedSettings(host, program, options)
   return new Map(
     options
       .filter(

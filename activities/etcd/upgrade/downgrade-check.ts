@@ -3,7 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { minorOf } from '../client/versions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { settingsCheck } from './check.ts'
+import { checkSettings } from './check.ts'
 import { whyNotDowngrade } from './judge-downgrade.ts'
 import { leaderLast, order, staged } from './upgrade-check.ts'
 
@@ -32,7 +32,7 @@ export const downgradeCheck = defineAction({
       seen.members
         .filter(({ host }) => host !== '')
         .map(async ({ name: member, host, version: runs }) => {
-          const { staged, problems } = await settingsCheck(context, cluster, host, version)
+          const { staged, problems } = await checkSettings(context, cluster, host, version)
           return { name: member, version: runs, refused: problems, staged }
         }),
     )

@@ -20,7 +20,7 @@ export async function bringImage(context: ActionContext, { host, image }: Needed
 }
 
 /** Returns the images of a host that have a version in their name. Throws `ActionError` if they cannot be listed. */
-export async function heldImages(host: RemoteHost, version: string): Promise<readonly HeldImage[]> {
+export async function listImages(host: RemoteHost, version: string): Promise<readonly HeldImage[]> {
   const argv = ['sh', '-c', `${runtimeFunctions}${listScript}`, 'images', '', '', version]
   const exited = await host.exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)
@@ -37,7 +37,7 @@ export async function heldImages(host: RemoteHost, version: string): Promise<rea
  * Copies the programs in an image to a directory of the host, which needs no network. Some images have no etcdutl. With
  * `all`, these are not copied. Returns true if the programs were copied.
  */
-export async function programsFromImage(
+export async function extractPrograms(
   context: ActionContext,
   { host, image, directory, all }: Needed & { readonly directory: string; readonly all: boolean },
 ): Promise<boolean> {
@@ -51,8 +51,13 @@ export async function programsFromImage(
 }
 
 const script = (text: string, image: string, ...words: readonly string[]) => [
-  ...['sh', '-c', `${runtimeFunctions}${text}`, 'image'],
-  ...[image, storedName(image), ...words],
+  'sh',
+  '-c',
+  `${runtimeFunctions}${text}`,
+  'image',
+  image,
+  storedName(image),
+  ...words,
 ]
 
 /**

@@ -1,11 +1,11 @@
-import type { Setting } from '../config/refused-settings.ts'
+import type { TriedSetting } from '../config/refused-settings.ts'
 
 /**
  * Returns the setting that replaces a flag in later versions. Since 3.6, most `--experimental-NAME` are plain `--NAME`,
  * and some switches are feature gates.
  * Source: etcd's upgrade guide to 3.6, and `etcd --help` of 3.5.35, 3.6.16 and 3.7.3.
  */
-export function replacements(flag: string, value: string): Setting | undefined {
+export function replacements(flag: string, value: string): TriedSetting | undefined {
   const gate = gates[flag]
   if (gate !== undefined) return { flag: 'feature-gates', value: `${gate}=${value}` }
   const name = renamed[flag]

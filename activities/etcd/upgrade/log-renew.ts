@@ -70,7 +70,7 @@ export const logRenew = defineAction({
 const perRound = 2000
 const parallelCalls = 32
 
-interface Seat {
+interface MemberLog {
   readonly member: string
   readonly host: string
   readonly walDir: string | undefined
@@ -78,7 +78,7 @@ interface Seat {
   readonly snapshotCount: number
 }
 
-const allSettings = (context: ActionContext, cluster: Cluster): Promise<readonly Seat[]> =>
+const allSettings = (context: ActionContext, cluster: Cluster): Promise<readonly MemberLog[]> =>
   Promise.all(
     Object.entries(cluster.members).map(([member, host]) => settingsOf(context, cluster, member, host)),
   )
@@ -88,7 +88,7 @@ async function settingsOf(
   cluster: Cluster,
   member: string,
   host: string,
-): Promise<Seat> {
+): Promise<MemberLog> {
   const settings = await readSettings(context.host(host), layoutOn(cluster, host))
   const count = Number(settings?.get('snapshot-count') ?? 10_000)
   return { member, host, walDir: settings?.get('wal-dir'), snapshotCount: count || 10_000 }
@@ -97,8 +97,8 @@ async function settingsOf(
 async function stillOld(
   context: ActionContext,
   cluster: Cluster,
-  seats: readonly Seat[],
-): Promise<readonly Seat[]> {
+  seats: readonly MemberLog[],
+): Promise<readonly MemberLog[]> {
   const old = await Promise.all(seats.map((seat) => hasOldLog(context, cluster, seat)))
   return seats.filter((_seat, index) => old[index])
 }
@@ -131,7 +131,12 @@ async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<
 }
 
 /** Waits for the last raft snapshots, which members may still be writing to disk. Throws `ActionError` after a timeout. */
-function lastSnapshots(context: ActionContext, cluster: Cluster, left: readonly Seat[], entries: number) {
+function lastSnapshots(
+  context: ActionContext,
+  cluster: Cluster,
+  left: readonly MemberLog[],
+  entries: number,
+) {
   return until(async () => ((await stillOld(context, cluster, left)).length === 0 ? true : undefined), {
     timeoutMs: 15_000,
     everyMs: 1000,

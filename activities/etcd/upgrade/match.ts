@@ -6,8 +6,8 @@ import { attempt, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { minorOf } from '../client/versions.ts'
-import { canStage, isPod, sourceOf } from './can-stage.ts'
-import { etcdProgram } from './programs.ts'
+import { canStage, isPod, findProgramSource } from './can-stage.ts'
+import { readEtcdProgram } from './programs.ts'
 import { membersSharing } from './shared-programs.ts'
 import { stageOn } from './stage.ts'
 import { canSwitch, switchPrograms } from './switch.ts'
@@ -17,7 +17,7 @@ const input = z.strictObject({
   host: z.string().describe('The host that is to run a member'),
   from: z.string().describe('The host of a member, whose version it gets'),
 })
-type Asked = z.output<typeof input>
+type Input = z.output<typeof input>
 
 export const binaryMatch = defineAction({
   name: 'etcd.binary.match',
@@ -38,13 +38,13 @@ export const binaryMatch = defineAction({
       name: 'programs-obtainable',
       requires: 'The host has the same minor version, or can get the same version and be switched to it.',
       inputs: ['cluster', 'host', 'from'],
-      check: async (asked, context) => (await outlookOf(context, asked)).answer,
+      check: async (asked, context) => (await readMatchOutlook(context, asked)).answer,
     },
   ],
   run: async (asked, context) => {
     const { host } = asked
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    const { version, former, changes, answer } = await outlookOf(context, asked)
+    const { version, former, changes, answer } = await readMatchOutlook(context, asked)
     if (answer.is !== 'yes') throw new RefusedError(answer.why, { precondition: 'programs-obtainable' })
     if (changes) {
       await stageOn(context, { cluster, host, version })
@@ -66,7 +66,7 @@ interface VersionOutlook {
 }
 
 /** Returns what `etcd.binary.match` would do. Only reads, and reports a host that fails as unknown. */
-export async function outlookOf(context: ActionContext, asked: Asked): Promise<VersionOutlook> {
+export async function readMatchOutlook(context: ActionContext, asked: Input): Promise<VersionOutlook> {
   const looked = await attempt(() => compare(context, asked))
   return 'value' in looked
     ? looked.value
@@ -75,11 +75,11 @@ export async function outlookOf(context: ActionContext, asked: Asked): Promise<V
 
 async function compare(
   context: ActionContext,
-  { cluster: name, host, from }: Asked,
+  { cluster: name, host, from }: Input,
 ): Promise<VersionOutlook> {
   const cluster = clusterNamed(context.inventory, name)
   const versionOn = async (on: string) =>
-    (await etcdProgram(context.host(on), layoutOn(cluster, on).binDir))?.version ?? ''
+    (await readEtcdProgram(context.host(on), layoutOn(cluster, on).binDir))?.version ?? ''
   const former = await versionOn(host)
   const stays = (answer: Answer) => ({ version: former, former, changes: false, answer })
   if (host === from || isPod(cluster, host)) return stays(yes)
@@ -109,7 +109,7 @@ async function canGet(
     return no(`The container on ${host} has its own image.`)
   const [sharing] = membersSharing(context.inventory, cluster, host)
   if (sharing !== undefined) return no(`${sharing} uses the same programs.`)
-  const source = await sourceOf(cluster, version)
+  const source = await findProgramSource(cluster, version)
   const staging = { cluster, host, version, ...(source && { source }) }
   return allOf(await Promise.all([canStage(context, staging), canSwitch(context, cluster, host, version)]))
 }

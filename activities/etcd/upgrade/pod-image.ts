@@ -7,16 +7,16 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { imageIn } from '../config/pod-edit.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
-import { heldImages } from './image.ts'
+import { listImages } from './image.ts'
 import { imageOfVersion, versionOfImage, whyNoVersion } from './image-name.ts'
 
 /** Returns the image of a version for a host with static pods. `present` is the image that the host has now. */
-export async function imageOn(
+export async function readImage(
   context: ActionContext,
   { host, present, version }: { readonly host: string; readonly present: string; readonly version: string },
 ): Promise<string> {
   if (versionOfImage(present) === version) return present
-  return imageOfVersion(present, version, await heldImages(context.host(host), version))
+  return imageOfVersion(present, version, await listImages(context.host(host), version))
 }
 
 /** The etcd of a host with static pods. */
@@ -31,7 +31,7 @@ interface PodPrograms {
  * Returns the image that etcd has on a host, or gets there. A spare gets that of the members: a manifest that it has kept
  * from an earlier member may be of an older version. Throws `RefusedError` if no manifest names a version.
  */
-export async function presentImage(
+export async function findPresentImage(
   context: ActionContext,
   cluster: Cluster,
   host: string,

@@ -4,16 +4,16 @@ import { layoutOn } from '../client/look-up.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
-import { presentImage } from './pod-image.ts'
+import { findPresentImage } from './pod-image.ts'
 import { stageOn } from './stage.ts'
 
 /**
  * A host with static pods has no programs of etcd outside of its containers, and much of what a run does needs them. So
  * they are brought to the work directory before the first command that names them. `binDir` is then a link to the version
- * of `presentImage`. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
+ * of `findPresentImage`. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
  * another address than that of the inventory.
  */
-export function bringingPrograms(
+export function withEtcdBinaries(
   bare: ActionContext,
   observer?: CommandObserver,
 ): (at?: string) => CommandObserver {
@@ -51,7 +51,7 @@ function inTurn(host: string, work: () => Promise<void>): Promise<void> {
 
 async function bring(context: ActionContext, cluster: Cluster, name: string): Promise<void> {
   const { binDir, versionsDir = '' } = layoutOn(cluster, name)
-  const { image, version, link } = await presentImage(context, cluster, name)
+  const { image, version, link } = await findPresentImage(context, cluster, name)
   const directory = `${versionsDir}/${version}`
   if (link === directory) return
   await stageOn(context, { cluster, host: name, version, image })

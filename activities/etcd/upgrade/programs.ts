@@ -10,16 +10,16 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 export const programNames = ['etcd', 'etcdctl', 'etcdutl'] as const
 export type ProgramName = (typeof programNames)[number]
 
-export interface Program {
+export interface BinaryDigest {
   readonly sha256: string
   readonly sizeBytes: number
 }
 
 /** The programs in a directory. `etcdutl` is missing in etcd 3.4. */
-export type Programs = Readonly<Partial<Record<ProgramName, Program>>>
+export type Programs = Readonly<Partial<Record<ProgramName, BinaryDigest>>>
 
 /** Returns the names in a directory of the worker's machine; `undefined` if it does not exist. Throws `ActionError`. */
-export function localNames(directory: string): Promise<readonly string[] | undefined> {
+export function listLocalPrograms(directory: string): Promise<readonly string[] | undefined> {
   return readdir(directory).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : unreadable(directory, error),
   )
@@ -32,8 +32,8 @@ export function unreadable(path: string, error: unknown): never {
 }
 
 /** Returns the programs in a directory of the worker's machine; `undefined` if the directory does not exist. */
-export async function localPrograms(directory: string): Promise<Programs | undefined> {
-  const names = await localNames(directory)
+export async function readLocalPrograms(directory: string): Promise<Programs | undefined> {
+  const names = await listLocalPrograms(directory)
   if (!names) return undefined
   const present = programNames.filter((name) => names.includes(name))
   const programs = await Promise.all(
@@ -67,12 +67,12 @@ export interface StagedPrograms extends EtcdProgram {
 }
 
 /** Asks the etcd in a directory of a host for its version. Returns `undefined` if there is no etcd. */
-export async function etcdProgram(host: RemoteHost, directory: string): Promise<EtcdProgram | undefined> {
+export async function readEtcdProgram(host: RemoteHost, directory: string): Promise<EtcdProgram | undefined> {
   return etcdIn(await look(host, directory, versionScript))
 }
 
 /** Returns the programs in a directory of a host with their version; `undefined` if there is no etcd. */
-export async function remotePrograms(
+export async function readRemotePrograms(
   host: RemoteHost,
   directory: string,
 ): Promise<StagedPrograms | undefined> {

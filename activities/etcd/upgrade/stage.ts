@@ -11,17 +11,17 @@ import { plainName } from '../../host/files/shell-functions.ts'
 import {
   canStage,
   isPod,
-  type Source,
-  sourceOf,
+  type ProgramSource,
+  findProgramSource,
   type Staging,
   versionDirectory,
   whyNoSource,
   whyUnusable,
 } from './can-stage.ts'
-import { bringImage, programsFromImage } from './image.ts'
+import { bringImage, extractPrograms } from './image.ts'
 import { isPinned } from './image-name.ts'
-import { imageOn, presentImage } from './pod-image.ts'
-import { type Programs, remotePrograms } from './programs.ts'
+import { readImage, findPresentImage } from './pod-image.ts'
+import { type Programs, readRemotePrograms } from './programs.ts'
 import { uploadFile } from './upload.ts'
 
 export const binaryStage = defineAction({
@@ -53,7 +53,7 @@ export const binaryStage = defineAction({
       inputs: ['cluster', 'version', 'hosts'],
       check: async ({ cluster: name, version, hosts }, context) => {
         const cluster = clusterNamed(context.inventory, name)
-        const source = await sourceOf(cluster, version)
+        const source = await findProgramSource(cluster, version)
         const each = (host: string) =>
           canStage(context, { cluster, host, version, ...(source && { source }) })
         return allOf(await waitForAll(hostsFor(cluster, hosts).map(each)))
@@ -62,7 +62,7 @@ export const binaryStage = defineAction({
   ],
   run: async ({ cluster: name, version, hosts }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const source = await sourceOf(cluster, version)
+    const source = await findProgramSource(cluster, version)
     const staged = await waitForAll(
       hostsFor(cluster, hosts).map(async (host) => {
         const image = isPod(cluster, host) ? await bringImageOf(context, cluster, host, version) : undefined
@@ -90,11 +90,11 @@ const hostsFor = ({ members }: Cluster, hosts: readonly string[]): readonly stri
 
 /** Brings the image of a version to a host, and returns its name. Its digest is known only once the host has it. */
 async function bringImageOf(context: ActionContext, cluster: Cluster, host: string, version: string) {
-  const { image: present } = await presentImage(context, cluster, host)
-  const image = await imageOn(context, { host, present, version })
+  const { image: present } = await findPresentImage(context, cluster, host)
+  const image = await readImage(context, { host, present, version })
   if (!isPinned(present) || isPinned(image)) return image
   await bringImage(context, { host: context.host(host), image })
-  const pinned = await imageOn(context, { host, present, version })
+  const pinned = await readImage(context, { host, present, version })
   if (isPinned(pinned)) return pinned
   throw new ActionError(
     `The manifest on ${host} pins its image by a digest, and the container runtime there knows none for ${image}. Pull that image from a registry, or remove the digest from the manifest.`,
@@ -109,18 +109,18 @@ interface Staged {
 
 /** Copies the programs of a version to a host. For a static pod, the host gets the image too. */
 export async function stageOn(context: ActionContext, asked: Staging): Promise<Staged> {
-  const { cluster, host, version, image, source = await sourceOf(cluster, version) } = asked
+  const { cluster, host, version, image, source = await findProgramSource(cluster, version) } = asked
   const staging = { ...asked, ...(source && { source }) }
   const directory = versionDirectory(cluster, host, version)
   const remote = context.host(host)
   if (image !== undefined) await bringImage(context, { host: remote, image })
-  const there = await remotePrograms(remote, directory)
+  const there = await readRemotePrograms(remote, directory)
   if (there) {
     refuseFor(whyUnusable(staging, directory, there))
     return { host, programs: there.programs, uploaded: false }
   }
   if (image !== undefined) {
-    const copied = await programsFromImage(context, {
+    const copied = await extractPrograms(context, {
       host: remote,
       image,
       directory,
@@ -130,7 +130,7 @@ export async function stageOn(context: ActionContext, asked: Staging): Promise<S
   }
   refuseFor(whyNoSource(staging, directory))
   if (source) await upload(context, staging, source, directory)
-  const after = await remotePrograms(remote, directory)
+  const after = await readRemotePrograms(remote, directory)
   if (!after) throw new ActionError(`${directory} on ${host} was written, but has no etcd.`)
   refuseFor(whyUnusable(staging, directory, after))
   return { host, programs: after.programs, uploaded: true }
@@ -145,7 +145,7 @@ function refuseFor(why: string | undefined): void {
 async function upload(
   context: ActionContext,
   staging: Staging,
-  source: Source,
+  source: ProgramSource,
   directory: string,
 ): Promise<void> {
   const { host } = staging
@@ -167,7 +167,7 @@ async function upload(
     })
     done += sizeBytes
   }
-  const arrived = await remotePrograms(remote, part)
+  const arrived = await readRemotePrograms(remote, part)
   if (arrived) refuseFor(whyUnusable(staging, part, arrived))
   await remote.job(
     jobKey(context, `place-${staging.version}-${host}`),

@@ -6,12 +6,12 @@ import { ActionError } from '../../common/failure.ts'
 import { compareVersions } from '../client/versions.ts'
 import { readConfig } from '../config/config-file.ts'
 import { keptManifest } from '../config/manifest-place.ts'
-import { type Place, restoreManifest, writeManifest } from '../config/manifest-write.ts'
+import { type PodHost, restoreManifest, writeManifest } from '../config/manifest-write.ts'
 import { imageIn, withImage } from '../config/pod-edit.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { versionOfImage, whyNoVersion } from './image-name.ts'
-import { imageOn } from './pod-image.ts'
+import { readImage } from './pod-image.ts'
 
 /** Answers whether the manifest on a host can get the image of another version. */
 export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, version: string): Promise<Answer> {
@@ -31,18 +31,18 @@ export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, versi
 }
 
 /** Writes the image of a version into the manifest from which etcd starts next. Returns the version before. */
-export async function switchImage(context: ActionContext, place: Place, version: string): Promise<string> {
+export async function switchImage(context: ActionContext, place: PodHost, version: string): Promise<string> {
   const { host, layout } = place
   const text = await readConfig(context.host(host), layout)
   if (text === undefined) throw new ActionError(`The manifest ${layout.config.path} on ${host} is gone.`)
   const present = imageIn(text)
-  const changed = withImage(text, await imageOn(context, { host, present, version }))
+  const changed = withImage(text, await readImage(context, { host, present, version }))
   await writeManifest(context, place, { text: changed, before: text, of: 'image' })
   return versionOfImage(present) ?? ''
 }
 
 /** Restores the manifest as it was before `switchImage`. Returns its version, or "" if it names none. */
-export async function restoreImage(context: ActionContext, place: Place): Promise<string> {
+export async function restoreImage(context: ActionContext, place: PodHost): Promise<string> {
   await restoreManifest(context, place, 'image')
   const text = await readConfig(context.host(place.host), place.layout)
   return text === undefined ? '' : (versionOfImage(imageIn(text)) ?? '')

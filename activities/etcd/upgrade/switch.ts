@@ -9,7 +9,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { etcdProgram } from './programs.ts'
+import { readEtcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
 import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
 
@@ -36,7 +36,7 @@ export const binarySwitch = defineAction({
     former: z.string().describe('The version in binDir before this step; "" if there was none that runs'),
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.6.16' },
-  foresees: ({ host, version }, model) => versionStaged(model, host, version),
+  predict: ({ host, version }, model) => versionStaged(model, host, version),
   preconditions: [
     {
       name: 'programs-replaceable',
@@ -53,7 +53,7 @@ export const binarySwitch = defineAction({
       establishedBy: ['etcd.binary.stage', 'etcd.binary.match'],
       check: async ({ cluster, host, version }, context) => {
         const directory = versionDirectory(clusterNamed(context.inventory, cluster), host, version)
-        const staged = await etcdProgram(context.host(host), directory)
+        const staged = await readEtcdProgram(context.host(host), directory)
         if (staged?.version === version) return yes
         return no(
           `${directory} on ${host} has no etcd ${version} that runs${staged?.whyNot ? ` (${staged.whyNot})` : ''}: stage it first.`,
@@ -66,7 +66,7 @@ export const binarySwitch = defineAction({
     const layout = layoutOn(cluster, host)
     if (isPod(cluster, host))
       return { version, former: await switchImage(context, { host, layout }, version) }
-    const present = await etcdProgram(context.host(host), layout.binDir)
+    const present = await readEtcdProgram(context.host(host), layout.binDir)
     await switchPrograms(context, cluster, host, version)
     return { version, former: present?.version ?? '' }
   },
@@ -102,7 +102,7 @@ export async function switchPrograms(
   const words = [binDir, versionDirectory(cluster, host, version), context.run.key]
   const argv = ['sh', '-c', switchScript, 'switch', ...words]
   await remote.job(jobKey(context), { argv }, { signal: context.signal })
-  const after = await etcdProgram(remote, binDir)
+  const after = await readEtcdProgram(remote, binDir)
   if (after?.version !== version)
     throw new ActionError(
       `${binDir} on ${host} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
@@ -128,7 +128,7 @@ export const binaryRestore = defineAction({
       return { version: await restoreImage(context, { host, layout }) }
     const argv = ['sh', '-c', restoreScript, 'restore', binDir, context.run.key]
     await remote.job(jobKey(context), { argv }, { signal: context.signal })
-    return { version: (await etcdProgram(remote, binDir))?.version ?? '' }
+    return { version: (await readEtcdProgram(remote, binDir))?.version ?? '' }
   },
 })
 

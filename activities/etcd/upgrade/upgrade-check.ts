@@ -5,11 +5,11 @@ import { inspectCluster } from '../inspect/inspect.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { minorOf } from '../client/versions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { settingsCheck } from './check.ts'
+import { checkSettings } from './check.ts'
 import { judgeUpgrade, type UpgradeMember } from './judge-upgrade.ts'
 import { hasOldLog } from './old-log.ts'
 import { sharingWarnings } from './shared-programs.ts'
-import { v2Content } from './v2-content.ts'
+import { readV2Content } from './v2-content.ts'
 
 /** A member in the order of a rolling change. */
 export const ordered = z.strictObject({
@@ -130,7 +130,7 @@ async function memberFacts(
   { name, host, version: runs }: MemberView,
   { version, again }: { readonly version: string; readonly again: boolean },
 ): Promise<Checked> {
-  const settings = await settingsCheck(context, cluster, host, version)
+  const settings = await checkSettings(context, cluster, host, version)
   const setting = (name: string) => settings.settings.find(({ flag }) => flag === name)?.value
   const skipsCheck = setting('v2-deprecation') === 'write-only-skip-check'
   const asked = { name, host, skipsCheck, walDir: setting('wal-dir') }
@@ -139,7 +139,7 @@ async function memberFacts(
   const v2IsOff =
     settings.settings.length > 0 &&
     settings.settings.every(({ flag, value }) => flag !== 'enable-v2' || value === 'false')
-  const v2 = hop === '5 to 6' && !(again && v2IsOff) ? await v2Content(context, cluster, asked) : ''
+  const v2 = hop === '5 to 6' && !(again && v2IsOff) ? await readV2Content(context, cluster, asked) : ''
   const oldLog = hop === '6 to 7' && (await hasOldLog(context, cluster, asked))
   const { problems: refused, warnings: ignored, staged } = settings
   return { name, host, version: runs, refused, v2, oldLog, staged, ignored }

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { overBreaks, SshHost } from '../../host/ssh/hosts.ts'
+import { retryOverBreaks, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
@@ -24,7 +24,7 @@ interface Upload {
 export async function uploadFile(host: RemoteHost, upload: Upload): Promise<void> {
   host.refuseTransfer?.(`${upload.from} of the worker, as ${upload.to}`)
   if (!(host instanceof SshHost)) throw new TypeError('uploadFile needs a host from createHosts.')
-  return overBreaks(upload.signal, () => send(host, upload))
+  return retryOverBreaks(upload.signal, () => send(host, upload))
 }
 
 async function send(host: SshHost, { from, to, sha256, mode, signal }: Upload): Promise<void> {

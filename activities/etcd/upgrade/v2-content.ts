@@ -8,10 +8,10 @@ import { layoutOn } from '../client/look-up.ts'
  * Source: `etcdutl check v2store` of 3.5.32 and later. Seen with 3.6.16: it panics on such keys in its log, and exits on
  * such keys in its snapshot unless `--v2-deprecation=write-only-skip-check` is set.
  */
-export async function v2Content(
+export async function readV2Content(
   context: ActionContext,
   cluster: Cluster,
-  { name, host, skipsCheck, walDir }: Asked,
+  { name, host, skipsCheck, walDir }: NamedMember,
 ): Promise<string> {
   const { binDir, dataDir } = layoutOn(cluster, host)
   const argv = [
@@ -30,7 +30,7 @@ export async function v2Content(
   return v2Obstacle({ name, host, skipsCheck, binDir, code, said })
 }
 
-interface V2Answer extends Pick<Asked, 'name' | 'host' | 'skipsCheck'> {
+interface V2Answer extends Pick<NamedMember, 'name' | 'host' | 'skipsCheck'> {
   readonly binDir: string
   readonly code: number
   /** The last line that etcdutl printed. */
@@ -52,7 +52,7 @@ export function v2Obstacle({ name, host, skipsCheck, binDir, code, said }: V2Ans
   return `${name} could not be checked for keys of the v2 store (${said || `exit code ${code}`}): install etcdutl 3.5.32 or later in ${binDir} on ${host}.`
 }
 
-interface Asked {
+interface NamedMember {
   readonly name: string
   readonly host: string
   /** True if it is set to ignore such keys: `--v2-deprecation=write-only-skip-check`. */

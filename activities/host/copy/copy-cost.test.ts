@@ -38,9 +38,14 @@ afterAll(async () => {
 async function startedByCopy(name: string, more: Partial<CopyRequest> = {}): Promise<readonly string[]> {
   writeFileSync(log, '')
   await copyDirectory({
-    ...{ from: hosts.host('a'), fromPath: join(lab.home('a'), name) },
-    ...{ to: hosts.host('b'), toPath: join(lab.home('b'), name) },
-    ...{ key: name, verify: true, transport: 'direct', ...more },
+    from: hosts.host('a'),
+    fromPath: join(lab.home('a'), name),
+    to: hosts.host('b'),
+    toPath: join(lab.home('b'), name),
+    key: name,
+    verify: true,
+    transport: 'direct',
+    ...more,
   })
   return readFileSync(log, 'utf8').split('\n').slice(0, -1)
 }

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { UnknownOutcomeError } from '../../common/failure.ts'
 import { authorize, revoke } from './copy-key.ts'
-import type { Plan } from './copy-plan.ts'
+import type { CopyPlan } from './copy-plan.ts'
 import { receiveArgv, sendArgv, sendInput } from './copy-script.ts'
-import { type Route, type Sent, sendingKey, type Transfer } from './copy-transfer.ts'
+import { type CopyRoute, type SentRanges, sendingKey, type Transfer } from './copy-transfer.ts'
 import { attachToJob, JobFailed } from '../ssh/job.ts'
 import { newKeyPair } from '../ssh/key-pair.ts'
 import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
@@ -13,7 +13,7 @@ import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
 const impossible = 75
 /** Exit code of `send` if the connection between the hosts broke or the destination's disk is full. */
 const interrupted = 76
-const direct: Route = { via: 'direct' }
+const direct: CopyRoute = { via: 'direct' }
 
 /**
  * Sends blocks from host to host. A job on the source sends over OpenSSH with a new key that can only run the receiver.
@@ -21,10 +21,10 @@ const direct: Route = { via: 'direct' }
  */
 export async function sendDirectly(
   transfer: Transfer,
-  plan: Plan,
+  plan: CopyPlan,
   files: readonly string[],
   token: string,
-): Promise<Sent | string> {
+): Promise<SentRanges | string> {
   const { from, to, fromDir, fromPath, toDir } = transfer
   const pair = newKeyPair(transfer.tag)
   const whyNot = await authorize(transfer, pair.public, to.privilegedArgv(receiveArgv(toDir, token)))

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import { abilitiesArgv, hashesArgv, hashesInput, hashFor, type HashName, parseHashes } from './copy-hashes.ts'
-import { blockBytes, type Entry } from './copy-manifest.ts'
+import { blockBytes, type ManifestEntry } from './copy-manifest.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-hashes-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -20,7 +20,7 @@ const blocksByFile = Object.entries({
   empty: [],
 })
 
-const files = blocksByFile.map(([path, blocks]): Entry => {
+const files = blocksByFile.map(([path, blocks]): ManifestEntry => {
   const content = Buffer.concat(blocks)
   writeFileSync(join(root, path), content)
   return { kind: 'file', path, sizeBytes: content.length, mode: 0, owner: '', hashes: [] }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ActionError } from '../../common/failure.ts'
 import { pythonFunction } from '../files/shell-functions.ts'
-import { blockBytes, type Entry } from './copy-manifest.ts'
+import { blockBytes, type ManifestEntry } from './copy-manifest.ts'
 
 /** Both ends of a copy hash their blocks with the same function. The names are those of OpenSSL. */
 export type HashName = 'sha256' | 'blake2b512'
@@ -108,18 +108,23 @@ echo end`
 
 /** `kept` is the directory for the hashes on the host. */
 export const hashesArgv = (root: string, name: HashName, kept: string): readonly string[] => [
-  ...['sh', '-c', script, 'quorate-hashes'],
-  ...[root, name, kept],
+  'sh',
+  '-c',
+  script,
+  'quorate-hashes',
+  root,
+  name,
+  kept,
 ]
 
 /** Returns the stdin of the script. */
-export const hashesInput = (files: readonly Entry[]): string =>
+export const hashesInput = (files: readonly ManifestEntry[]): string =>
   files.map(({ path, sizeBytes }) => `${Math.ceil(sizeBytes / blockBytes)}\n${path}\n`).join('')
 
 /** Parses the output of the script. Returns the hashes by path. Blocks that could not be read are missing at the end. */
 export function parseHashes(
   text: string,
-  files: readonly Entry[],
+  files: readonly ManifestEntry[],
   where: string,
 ): ReadonlyMap<string, readonly string[]> {
   const parts = text.split('file\n').slice(1)

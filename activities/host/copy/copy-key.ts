@@ -47,7 +47,7 @@ mv -f "$new" "$file"`
 export const authorizeArgv = (
   tag: string,
   ...entry: [] | [options: string, key: string]
-): readonly string[] => [...['sh', '-c', script, 'quorate-authorize', tag], ...entry]
+): readonly string[] => ['sh', '-c', script, 'quorate-authorize', tag, ...entry]
 
 /**
  * Lets a key run `command` on the destination, and only from the addresses of the source. Returns the reason if that is

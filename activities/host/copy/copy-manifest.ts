@@ -12,7 +12,7 @@ export const blockBytes = 4 * 1024 * 1024
 /** A file that marks a destination as incomplete, from the first pass until the copy is verified. */
 export const incomingMark = '.quorate-incoming'
 
-export interface Entry {
+export interface ManifestEntry {
   readonly kind: 'file' | 'directory'
   /** Relative to the root. The root itself is `.`. */
   readonly path: string
@@ -25,13 +25,13 @@ export interface Entry {
   readonly hashes: readonly string[]
 }
 
-export interface Manifest {
+export interface CopyManifest {
   /** `incoming`: an incomplete copy by Quorate. */
   readonly state: 'absent' | 'incoming' | 'plain'
   /** True if root made the listing. */
   readonly asRoot: boolean
   /** The entries by path. */
-  readonly entries: ReadonlyMap<string, Entry>
+  readonly entries: ReadonlyMap<string, ManifestEntry>
 }
 
 /** Lists a directory, or the one that a link leads to, without `lost+found` and Quorate's own entries. Arguments: ROOT MARK. */
@@ -71,7 +71,7 @@ export const manifestArgv = (root: string): readonly string[] => [
  * Parses the output of the script. `where` names host and directory in errors. Throws `UnfitDirectory` for a directory
  * that cannot be copied (links, devices, control characters in names), and `ActionError` for an incomplete listing.
  */
-export function parseManifest(text: string, where: string): Manifest {
+export function parseManifest(text: string, where: string): CopyManifest {
   const lines = text.split('\n')
   if (lines.includes('absent')) return { state: 'absent', asRoot: isRoot(lines), entries: new Map() }
   refuseOddities(lines, where)
@@ -84,7 +84,7 @@ export function parseManifest(text: string, where: string): Manifest {
 }
 
 /** Lists a directory of etcd, which has few files. Throws the errors of `parseManifest`. */
-export async function readManifest(host: RemoteHost, root: string): Promise<Manifest> {
+export async function readManifest(host: RemoteHost, root: string): Promise<CopyManifest> {
   const where = `${root} on ${host.name}`
   const exited = await host.exec({ argv: manifestArgv(root), reads: true, privileged: true })
   if (exited.code !== 0) throw new ActionError(`${where} cannot be listed: ${whyFailed(exited)}.`)
@@ -92,17 +92,20 @@ export async function readManifest(host: RemoteHost, root: string): Promise<Mani
 }
 
 /** Returns a manifest that can be the source of a copy. Throws `UnfitDirectory` for others. */
-export function requireSource(manifest: Manifest, where: string): Manifest {
+export function requireSource(manifest: CopyManifest, where: string): CopyManifest {
   if (manifest.state === 'absent') throw new UnfitDirectory(`There is no ${where} to copy.`)
   if (manifest.state === 'incoming') throw new UnfitDirectory(`${where} is itself an incomplete copy.`)
   return manifest
 }
 
-export const sizeOf = ({ entries }: Manifest): number =>
+export const sizeOf = ({ entries }: CopyManifest): number =>
   [...entries.values()].reduce((total, { sizeBytes }) => total + sizeBytes, 0)
 
 /** Adds the hashes of blocks, by path. */
-export function withHashes(manifest: Manifest, hashes: ReadonlyMap<string, readonly string[]>): Manifest {
+export function withHashes(
+  manifest: CopyManifest,
+  hashes: ReadonlyMap<string, readonly string[]>,
+): CopyManifest {
   const entries = [...manifest.entries.values()].map(
     (entry) => [entry.path, { ...entry, hashes: hashes.get(entry.path) ?? [] }] as const,
   )
@@ -111,10 +114,10 @@ export function withHashes(manifest: Manifest, hashes: ReadonlyMap<string, reado
 
 /** Lists some files as empty, or not at all if the destination lacks them, so that a copy leaves their content alone. */
 export function withoutContent(
-  manifest: Manifest,
+  manifest: CopyManifest,
   paths: readonly string[],
-  destination: Manifest,
-): Manifest {
+  destination: CopyManifest,
+): CopyManifest {
   const entries = new Map(manifest.entries)
   for (const path of paths) {
     const entry = entries.get(path)
@@ -125,7 +128,7 @@ export function withoutContent(
 }
 
 /** Returns one digest over names, modes, sizes and hashes. Ignores owners and times. */
-export function manifestDigest({ entries }: Manifest): string {
+export function manifestDigest({ entries }: CopyManifest): string {
   const hash = createHash('sha256')
   for (const path of [...entries.keys()].toSorted()) {
     const entry = entries.get(path)
@@ -163,7 +166,7 @@ function refuseOddities(lines: readonly string[], where: string): void {
 }
 
 /** Parses a line of `ls -ld`. In the C locale the date has three words. */
-function parseEntry(line: string): readonly Entry[] {
+function parseEntry(line: string): readonly ManifestEntry[] {
   const found = /^([d-])(\S+) +\d+ +(\S+) +(\S+) +(\d+) +\S+ +\S+ +\S+ \.(?:\/(.+))?$/.exec(line)
   if (found === null) return []
   const [, kind, mode = '', user, group, size, path = '.'] = found

@@ -1,12 +1,22 @@
 import { createHash } from 'node:crypto'
 import { expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
-import { blockBytes, type Entry, type Manifest, parseManifest, permissionBits } from './copy-manifest.ts'
+import {
+  blockBytes,
+  type ManifestEntry,
+  type CopyManifest,
+  parseManifest,
+  permissionBits,
+} from './copy-manifest.ts'
 import { firstDifference, isEmpty, planCopy } from './copy-plan.ts'
 
 const hash = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-const file = (path: string, blocks: readonly string[], change: Partial<Entry> = {}): Entry => ({
+const file = (
+  path: string,
+  blocks: readonly string[],
+  change: Partial<ManifestEntry> = {},
+): ManifestEntry => ({
   kind: 'file',
   path,
   mode: 0o600,
@@ -15,8 +25,8 @@ const file = (path: string, blocks: readonly string[], change: Partial<Entry> = 
   hashes: blocks.map(hash),
   ...change,
 })
-const directory = (path: string): Entry => ({ ...file(path, []), kind: 'directory', mode: 0o700 })
-const manifest = (entries: readonly Entry[], asRoot = true): Manifest => ({
+const directory = (path: string): ManifestEntry => ({ ...file(path, []), kind: 'directory', mode: 0o700 })
+const manifest = (entries: readonly ManifestEntry[], asRoot = true): CopyManifest => ({
   state: 'plain',
   asRoot,
   entries: new Map(entries.map((entry) => [entry.path, entry])),
@@ -109,7 +119,7 @@ test('owners count only if root lists both ends', () => {
   expect(isEmpty(planCopy(manifest([from]), manifest([to], false)))).toBe(true)
 })
 
-const sortedText = ({ entries }: Manifest): string =>
+const sortedText = ({ entries }: CopyManifest): string =>
   JSON.stringify([...entries].toSorted(([one], [other]) => one.localeCompare(other)))
 
 test('a plan is empty exactly if both ends are identical', () => {
@@ -129,7 +139,7 @@ test('a plan is empty exactly if both ends are identical', () => {
   )
 })
 
-test.each<[string, Partial<Entry>, boolean, string | undefined]>([
+test.each<[string, Partial<ManifestEntry>, boolean, string | undefined]>([
   ['nothing', {}, true, undefined],
   ['the content', { hashes: [hash('b')] }, true, 'db'],
   ['the mode', { mode: 0o640 }, true, 'db'],

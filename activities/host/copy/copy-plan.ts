@@ -1,8 +1,8 @@
 import { isOfZeros } from './copy-hashes.ts'
-import { blockBytes, type Entry, type Manifest } from './copy-manifest.ts'
+import { blockBytes, type ManifestEntry, type CopyManifest } from './copy-manifest.ts'
 
 /** Consecutive blocks of a file that are sent together. */
-export interface Range {
+export interface BlockRange {
   readonly path: string
   readonly block: number
   readonly count: number
@@ -19,9 +19,9 @@ export type Operation =
   | { readonly kind: 'mode'; readonly path: string; readonly mode: number }
   | { readonly kind: 'owner'; readonly path: string; readonly owner: string }
 
-export interface Plan {
+export interface CopyPlan {
   readonly operations: readonly Operation[]
-  readonly ranges: readonly Range[]
+  readonly ranges: readonly BlockRange[]
   readonly sendBytes: number
 }
 
@@ -29,7 +29,7 @@ export interface Plan {
 const rangeBlocks = 16
 
 /** Plans the changes that make `to` identical to `from`. Blocks without a hash count as different. */
-export function planCopy(from: Manifest, to: Manifest): Plan {
+export function planCopy(from: CopyManifest, to: CopyManifest): CopyPlan {
   const wanted = [...from.entries.values()].toSorted(byPath)
   const files = wanted.filter(({ kind }) => kind === 'file').map((file) => planFile(file, existing(to, file)))
   const ranges = files.flatMap((file) => file.ranges)
@@ -46,16 +46,16 @@ export function planCopy(from: Manifest, to: Manifest): Plan {
   return { operations, ranges, sendBytes: ranges.reduce((total, { bytes }) => total + bytes, 0) }
 }
 
-export const isEmpty = (plan: Plan): boolean => firstDifference(plan) === undefined
+export const isEmpty = (plan: CopyPlan): boolean => firstDifference(plan) === undefined
 
 /** Returns the first path that a plan changes. */
-export const firstDifference = ({ operations, ranges }: Plan): string | undefined =>
+export const firstDifference = ({ operations, ranges }: CopyPlan): string | undefined =>
   [...ranges, ...operations].map(({ path }) => path).toSorted()[0]
 
-const byPath = (left: Entry, right: Entry): number => (left.path < right.path ? -1 : 1)
+const byPath = (left: ManifestEntry, right: ManifestEntry): number => (left.path < right.path ? -1 : 1)
 
 /** Returns the entry of the destination with the same path and kind. */
-function existing(to: Manifest, { path, kind }: Entry): Entry | undefined {
+function existing(to: CopyManifest, { path, kind }: ManifestEntry): ManifestEntry | undefined {
   const entry = to.entries.get(path)
   return entry?.kind === kind ? entry : undefined
 }
@@ -63,7 +63,7 @@ function existing(to: Manifest, { path, kind }: Entry): Entry | undefined {
 /**
  * Removes entries that the source does not have, or has as another kind. Lists only the outermost of nested entries.
  */
-function removals(from: Manifest, to: Manifest): readonly Operation[] {
+function removals(from: CopyManifest, to: CopyManifest): readonly Operation[] {
   const gone = [...to.entries.values()].filter(({ path, kind }) => from.entries.get(path)?.kind !== kind)
   const paths = new Set(gone.map(({ path }) => path))
   const outermost = [...paths].filter((path) => !parents(path).some((parent) => paths.has(parent)))
@@ -76,9 +76,13 @@ const parents = (path: string): readonly string[] =>
     .slice(0, -1)
     .map((_, index, names) => names.slice(0, index + 1).join('/'))
 
-const makeDirectory = ({ path }: Entry): Operation => ({ kind: 'directory', path })
+const makeDirectory = ({ path }: ManifestEntry): Operation => ({ kind: 'directory', path })
 
-function adjust(entry: Entry, there: Entry | undefined, withOwners: boolean): readonly Operation[] {
+function adjust(
+  entry: ManifestEntry,
+  there: ManifestEntry | undefined,
+  withOwners: boolean,
+): readonly Operation[] {
   const { path, kind, sizeBytes, mode, owner } = entry
   const operations: Operation[] = []
   if (
@@ -93,16 +97,16 @@ function adjust(entry: Entry, there: Entry | undefined, withOwners: boolean): re
 }
 
 /** True if the last block may be written as a full block of zeros, so that the file must be truncated afterwards. */
-const lastBlockDiffers = (entry: Entry, there: Entry): boolean =>
+const lastBlockDiffers = (entry: ManifestEntry, there: ManifestEntry): boolean =>
   entry.sizeBytes % blockBytes !== 0 && entry.hashes.at(-1) !== there.hashes[entry.hashes.length - 1]
 
 function planFile(
-  file: Entry,
-  there: Entry | undefined,
-): { readonly ranges: readonly Range[]; readonly zeros: readonly Range[] } {
+  file: ManifestEntry,
+  there: ManifestEntry | undefined,
+): { readonly ranges: readonly BlockRange[]; readonly zeros: readonly BlockRange[] } {
   const count = Math.ceil(file.sizeBytes / blockBytes)
-  const ranges: Range[] = []
-  const zeros: Range[] = []
+  const ranges: BlockRange[] = []
+  const zeros: BlockRange[] = []
   for (let block = 0; block < count; block++) {
     const hash = file.hashes[block]
     if (hash !== undefined && hash === there?.hashes[block]) continue
@@ -112,7 +116,7 @@ function planFile(
   return { ranges, zeros }
 }
 
-function append(ranges: Range[], next: Range): void {
+function append(ranges: BlockRange[], next: BlockRange): void {
   const last = ranges.at(-1)
   const joins = last !== undefined && last.block + last.count === next.block && last.count < rangeBlocks
   if (!joins) ranges.push(next)

@@ -1,18 +1,18 @@
 import { ActionError } from '../../common/failure.ts'
 import { isBrokenOff } from '../ssh/hosts.ts'
-import type { Plan } from './copy-plan.ts'
+import type { CopyPlan } from './copy-plan.ts'
 import { readArgv, receiveArgv } from './copy-script.ts'
-import type { Route, Sent, Transfer } from './copy-transfer.ts'
+import type { CopyRoute, SentRanges, Transfer } from './copy-transfer.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
 /** Sends blocks through this process, if the source cannot reach the destination. */
 export async function relay(
   transfer: Transfer,
-  plan: Plan,
+  plan: CopyPlan,
   files: readonly string[],
   token: string,
-  route: Route,
-): Promise<Sent> {
+  route: CopyRoute,
+): Promise<SentRanges> {
   const { from, fromPath, to, toDir, signal } = transfer
   let bytes = 0
   for (const range of plan.ranges) {

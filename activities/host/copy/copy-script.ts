@@ -1,5 +1,5 @@
 import { blockBytes, incomingMark } from './copy-manifest.ts'
-import type { Operation, Range } from './copy-plan.ts'
+import type { Operation, BlockRange } from './copy-plan.ts'
 import { stampFunction } from '../ssh/job-script.ts'
 
 /**
@@ -208,7 +208,7 @@ export const receiveArgv = (dir: string, token: string): readonly string[] => [
   token,
 ]
 
-export const readArgv = (root: string, { path, block, count }: Range): readonly string[] => [
+export const readArgv = (root: string, { path, block, count }: BlockRange): readonly string[] => [
   'dd',
   `if=${root}/${path}`,
   `bs=${pieceBytes}`,
@@ -240,7 +240,7 @@ export function sendInput(
   privateKey: string,
   knownHosts: readonly string[],
   files: readonly string[],
-  ranges: readonly Range[],
+  ranges: readonly BlockRange[],
 ): string {
   const numbers = new Map(files.map((path, index) => [path, index + 1]))
   const rangeLines = ranges.flatMap(({ path, block, count, bytes }) => [

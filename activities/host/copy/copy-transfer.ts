@@ -29,15 +29,15 @@ export interface Transfer {
   readonly report: (progress: CopyProgress) => void
 }
 
-export interface Route {
+export interface CopyRoute {
   readonly via: 'direct' | 'relay'
   /** The reason for `relay`, if a direct copy was tried. */
   readonly viaBecause?: string
 }
 
-export interface Sent {
+export interface SentRanges {
   readonly bytes: number
-  readonly route: Route
+  readonly route: CopyRoute
   /** The error that interrupted the pass. The next pass sends the missing blocks. */
   readonly problem?: string
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError } from '../../common/failure.ts'
-import type { RunOptions } from '../ssh/connection.ts'
+import type { SshRunOptions } from '../ssh/connection.ts'
 import { ConnectionLost } from '../ssh/login.ts'
 import { adoptSending, sendDirectly, whyNotDirectly } from './copy-direct.ts'
 import {
@@ -15,8 +15,8 @@ import {
 } from './copy-hashes.ts'
 import { revoke } from './copy-key.ts'
 import {
-  type Entry,
-  type Manifest,
+  type ManifestEntry,
+  type CopyManifest,
   manifestArgv,
   manifestDigest,
   parseManifest,
@@ -26,10 +26,16 @@ import {
   withHashes,
   withoutContent,
 } from './copy-manifest.ts'
-import { firstDifference, isEmpty, type Plan, planCopy } from './copy-plan.ts'
+import { firstDifference, isEmpty, type CopyPlan, planCopy } from './copy-plan.ts'
 import { relay } from './copy-relay.ts'
 import { finishArgv, flushArgv, leaveArgv } from './copy-script.ts'
-import { type CopyProgress, type Route, type Sent, takeOver, type Transfer } from './copy-transfer.ts'
+import {
+  type CopyProgress,
+  type CopyRoute,
+  type SentRanges,
+  takeOver,
+  type Transfer,
+} from './copy-transfer.ts'
 import { SshHost } from '../ssh/hosts.ts'
 import { jobDirectory } from '../ssh/job.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
@@ -58,7 +64,7 @@ export interface CopyRequest {
    * Chooses the files that nothing writes to any more, although the source is in use. A copy without `verify` hashes them,
    * so that the final copy need not read them.
    */
-  readonly sealed?: (files: readonly Entry[]) => readonly Entry[]
+  readonly sealed?: (files: readonly ManifestEntry[]) => readonly ManifestEntry[]
   /** False if the copy need not survive a loss of power. Default true. */
   readonly flush?: boolean
   readonly signal?: AbortSignal
@@ -133,10 +139,10 @@ function refuseOddPath(path: string): void {
 }
 
 interface Copied {
-  readonly source: Manifest
+  readonly source: CopyManifest
   readonly bytesTotal: number
   readonly sentBytes: number
-  readonly route: Route
+  readonly route: CopyRoute
 }
 
 async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Copied> {
@@ -149,7 +155,8 @@ async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Cop
   ])
   let sentBytes = adoptedBytes
   const viaBecause = transport === undefined ? whyNotDirectly(transfer) : undefined
-  let route: Route = viaBecause === undefined ? { via: transport ?? 'direct' } : { via: 'relay', viaBecause }
+  let route: CopyRoute =
+    viaBecause === undefined ? { via: transport ?? 'direct' } : { via: 'relay', viaBecause }
   let problem: string | undefined
   for (let pass = 0; ; pass++) {
     transfer.report({ phase: pass === 0 ? 'comparing' : 'proving', doneBytes: 0, totalBytes: 0 })
@@ -177,8 +184,8 @@ async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Cop
 }
 
 interface Both {
-  readonly source: Manifest
-  readonly target: Manifest
+  readonly source: CopyManifest
+  readonly target: CopyManifest
   /** The size of the source. */
   readonly bytesTotal: number
 }
@@ -222,7 +229,7 @@ async function prepareFinalCopy(
   transfer: Transfer,
   hash: HashName,
   keeps: readonly string[],
-  sealed: readonly Entry[],
+  sealed: readonly ManifestEntry[],
 ): Promise<void> {
   const { to, toPath, signal } = transfer
   const there = await manifest(to, toPath, signal)
@@ -234,38 +241,38 @@ async function prepareFinalCopy(
   ])
 }
 
-const filesOf = (manifest: Manifest): readonly Entry[] =>
+const filesOf = (manifest: CopyManifest): readonly ManifestEntry[] =>
   [...manifest.entries.values()].filter(({ kind }) => kind === 'file')
 
 async function hashesOf(
   transfer: Transfer,
   end: 'from' | 'to',
   name: HashName,
-  files: readonly Entry[],
+  files: readonly ManifestEntry[],
   kept = keptHashes(transfer, end),
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   if (files.length === 0) return new Map()
   const [host, root] = [transfer[end], transfer[`${end}Path`]]
   const argv = hashesArgv(root, name, kept)
   const where = `${root} on ${host.name}`
-  const text = await listed(host, where, argv, { stdin: hashesInput(files), signal: transfer.signal })
+  const text = await runListing(host, where, argv, { stdin: hashesInput(files), signal: transfer.signal })
   return parseHashes(text, files, where)
 }
 
 const keptHashes = (transfer: Transfer, end: 'from' | 'to'): string => `${transfer[`${end}Dir`]}.${end}`
 const sealedHashes = (transfer: Transfer): string => `${keptHashes(transfer, 'from')}${sealedSuffix}`
 
-async function manifest(host: SshHost, path: string, signal: AbortSignal | undefined): Promise<Manifest> {
+async function manifest(host: SshHost, path: string, signal: AbortSignal | undefined): Promise<CopyManifest> {
   const where = `${path} on ${host.name}`
-  return parseManifest(await listed(host, where, manifestArgv(path), { reads: true, signal }), where)
+  return parseManifest(await runListing(host, where, manifestArgv(path), { reads: true, signal }), where)
 }
 
 /** Runs a script that reads a directory. Retries after a broken connection, because that changes nothing. */
-async function listed(
+async function runListing(
   host: SshHost,
   where: string,
   script: readonly string[],
-  given: RunOptions,
+  given: SshRunOptions,
 ): Promise<string> {
   const argv = host.privilegedArgv(script)
   const options = { ...given, keepBytes: 64 * 1024 * 1024 }
@@ -284,8 +291,8 @@ async function listed(
 }
 
 /** Refuses to change a directory with content that is not a copy by Quorate. */
-function refuseForeign({ to, toPath }: Transfer, target: Manifest, plan: Plan): void {
-  const holds = [...target.entries.values()].filter(({ path }: Entry) => path !== '.')
+function refuseForeign({ to, toPath }: Transfer, target: CopyManifest, plan: CopyPlan): void {
+  const holds = [...target.entries.values()].filter(({ path }: ManifestEntry) => path !== '.')
   if (target.state !== 'plain' || holds.length === 0 || isEmpty(plan)) return
   throw new UnfitDirectory(
     `${toPath} on ${to.name} is not an incomplete copy but contains other files (${holds[0]?.path}, ${holds.length} entries). ` +
@@ -293,7 +300,12 @@ function refuseForeign({ to, toPath }: Transfer, target: Manifest, plan: Plan): 
   )
 }
 
-async function sendPass(transfer: Transfer, plan: Plan, route: Route, mayRelay: boolean): Promise<Sent> {
+async function sendPass(
+  transfer: Transfer,
+  plan: CopyPlan,
+  route: CopyRoute,
+  mayRelay: boolean,
+): Promise<SentRanges> {
   transfer.report({ phase: 'sending', doneBytes: 0, totalBytes: plan.sendBytes })
   if (isEmpty(plan)) return { bytes: 0, route }
   const files = [...new Set(plan.ranges.map(({ path }) => path))]

@@ -15,13 +15,13 @@ type Run = Pick<RunIdentity, 'key'>
 export const skipNonData = String.raw`\( -path ./lost+found -o -path './.quorate*' \) -prune -o`
 
 /** A directory for data, and the one for its log if that is outside of the data, else "". */
-export interface Places {
+export interface DataPlaces {
   readonly data: string
   readonly log: string
 }
 
 /** Returns where a run builds a new data directory on a host. */
-export async function stagingOn(host: RemoteHost, place: DataPlace, run: Run): Promise<Places> {
+export async function findStaging(host: RemoteHost, place: DataPlace, run: Run): Promise<DataPlaces> {
   const [data = '', log = ''] = await pathsOn(
     host,
     'printf "%s\\n" "$(stem_of "$2")$1"',
@@ -35,7 +35,7 @@ export async function stagingOn(host: RemoteHost, place: DataPlace, run: Run): P
 export const scratchName = (purpose: string, run: Run): string => plainName(`${purpose}-${run.key}`)
 
 /** Returns the path of a run's temporary directory on the file system of the data. */
-export async function scratchOn(
+export async function findScratch(
   host: RemoteHost,
   { dataDir }: DataPlace,
   purpose: string,

@@ -5,7 +5,7 @@ import type { RemoteHost } from '../ssh/remote-host.ts'
  * address, because it listens as etcd does and has no data. All gateways run until the last one was tried, so that
  * addresses that exclude each other are found too.
  */
-export async function notBindable(
+export async function findUnbindable(
   host: RemoteHost,
   binDir: string,
   addresses: readonly string[],

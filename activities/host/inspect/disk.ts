@@ -9,7 +9,7 @@ export interface Disk {
 }
 
 /** Returns the disk of a directory, which may not exist yet. Throws `ActionError` if the host cannot tell. */
-export async function diskOf(host: RemoteHost, directory: string): Promise<Disk> {
+export async function readDisk(host: RemoteHost, directory: string): Promise<Disk> {
   const argv = ['sh', '-c', script, 'sh', directory]
   const exited = await host.exec({ reads: true, argv, privileged: true })
   const [, totalKiB, freeKiB, mountedOn] = /^(\d+) (\d+) (.*)$/m.exec(exited.stdout) ?? []

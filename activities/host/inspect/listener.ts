@@ -2,7 +2,7 @@ import { bracketed } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 import { until } from '../../common/until.ts'
-import { type Port, portsSeenFrom } from './ports.ts'
+import { type Port, probePorts } from './ports.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
 interface Listening {
@@ -48,7 +48,7 @@ async function untilOpen(
       `Nothing can listen on ${where}: ${redactedEnd(stderr || stdout, 400) || 'it ended at once'}.`,
     )
   })
-  const open = until(async () => ((await portsSeenFrom(host, [at]))[0] === 'closed' ? undefined : true), {
+  const open = until(async () => ((await probePorts(host, [at]))[0] === 'closed' ? undefined : true), {
     timeoutMs: 10_000,
     everyMs: 50,
     signal,

@@ -1,5 +1,5 @@
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
-import { textOnHost } from './text-on-host.ts'
+import { readTextOnHost } from './text-on-host.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 
 /**
@@ -14,6 +14,6 @@ export async function isMadeBy(
   dataDir: string,
   run: Pick<RunIdentity, 'key'>,
 ): Promise<boolean> {
-  const text = await textOnHost(host, `${dataDir}/${madeByFile}`)
+  const text = await readTextOnHost(host, `${dataDir}/${madeByFile}`)
   return text?.split('\n')[0] === run.key
 }

@@ -9,7 +9,7 @@ export interface Port {
 }
 
 /** Tries to connect to some ports from a host. Returns `unknown` if the host has no program for that. */
-export async function portsSeenFrom(host: RemoteHost, ports: readonly Port[]): Promise<readonly PortState[]> {
+export async function probePorts(host: RemoteHost, ports: readonly Port[]): Promise<readonly PortState[]> {
   if (ports.length === 0) return []
   const words = ports.flatMap(({ address, port }) => [address, String(port)])
   const exited = await host.exec({ reads: true, argv: ['sh', '-c', script, 'sh', ...words] })

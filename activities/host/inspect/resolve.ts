@@ -6,10 +6,7 @@ import type { RemoteHost } from '../ssh/remote-host.ts'
  * Resolves names on a host. Returns IP addresses among the names unchanged. Leaves out link-local addresses
  * (`fe80::1%eth0`), because other hosts cannot use them.
  */
-export async function addressesSeenFrom(
-  host: RemoteHost,
-  names: readonly string[],
-): Promise<readonly string[]> {
+export async function resolveOnHost(host: RemoteHost, names: readonly string[]): Promise<readonly string[]> {
   const unresolved = names.filter((name) => isIP(name) === 0)
   if (unresolved.length === 0) return names
   const { code, stdout, stderr } = await host.exec({

@@ -58,7 +58,7 @@ export function judgeRoom(host: string, needs: readonly PlacedNeed[]): Answer {
 }
 
 /** Returns the size of a file, or undefined if there is none. Throws if the host cannot tell. */
-export async function sizeOnHost(host: RemoteHost, path: string): Promise<number | undefined> {
+export async function measureSize(host: RemoteHost, path: string): Promise<number | undefined> {
   const argv = ['sh', '-c', '[ ! -f "$1" ] || wc -c <"$1"', 'size', path]
   const exited = await host.exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)

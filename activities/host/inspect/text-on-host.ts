@@ -1,7 +1,7 @@
 import type { RemoteHost } from '../ssh/remote-host.ts'
 
 /** Returns the text of a file on a host, or undefined if it cannot be read. */
-export async function textOnHost(host: RemoteHost, path: string): Promise<string | undefined> {
+export async function readTextOnHost(host: RemoteHost, path: string): Promise<string | undefined> {
   const { code, stdout } = await host.exec({ reads: true, argv: ['cat', '--', path], privileged: true })
   return code === 0 ? stdout : undefined
 }

@@ -20,7 +20,7 @@ export class CommandTimeout extends Error {
   override readonly name = 'CommandTimeout'
 }
 
-export interface RunOptions {
+export interface SshRunOptions {
   readonly stdin?: string | Readable
   readonly timeoutMs?: number
   readonly signal?: AbortSignal | undefined
@@ -30,14 +30,14 @@ export interface RunOptions {
   readonly rights?: readonly string[]
   /** The command changes nothing, and needs neither `stdin` nor `onStdout`. */
   readonly reads?: boolean
-  /** The size of the end of each output that `Ran` contains. Default 1 MiB. */
+  /** The size of the end of each output that `SshResult` contains. Default 1 MiB. */
   readonly keepBytes?: number
   /** Receives the whole output. If it throws, the command is stopped with that error. */
   readonly onStdout?: (chunk: Buffer) => void
 }
 
 /** The exit code is 128 + N if signal N ended the command. */
-export interface Ran extends Exited {
+export interface SshResult extends Exited {
   /** The number of bytes missing at the beginning of each output. Absent if none are missing. */
   readonly lost?: { readonly stdout: number; readonly stderr: number }
 }
@@ -83,14 +83,14 @@ export class Connection {
   }
 
   /** Runs a command and waits for its end. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Ran> {
+  async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
     const ran = options.reads === true && (await this.#runInShell(argv, options))
     if (ran) return ran
     return this.#finish(await this.channel(argv), options)
   }
 
   /** Returns undefined if no shell is free, or if it ended before the command did. */
-  async #runInShell(argv: readonly string[], options: RunOptions): Promise<Ran | undefined> {
+  async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
     const { rights = [] } = options
     const shell = await this.#shells.take(rights)
     if (shell === undefined) return undefined
@@ -242,7 +242,7 @@ export class Connection {
     await this.run(argv, { timeoutMs: 5_000 }).catch(() => {})
   }
 
-  #finish(channel: ClientChannel, options: RunOptions): Promise<Ran> {
+  #finish(channel: ClientChannel, options: SshRunOptions): Promise<SshResult> {
     const marks = { stdout: new AfterMark(), stderr: new AfterMark() }
     const stdout = new Tail(options.keepBytes ?? keptBytes)
     const stderr = new Tail(options.keepBytes ?? keptBytes)
@@ -296,13 +296,13 @@ function connectFailure(error: unknown): string | undefined {
   return /denied|permitted/i.test(why) ? undefined : why.slice(0, 200)
 }
 
-function lostOf(stdout: Tail, stderr: Tail): Pick<Ran, 'lost'> {
+function lostOf(stdout: Tail, stderr: Tail): Pick<SshResult, 'lost'> {
   const lost = { stdout: stdout.lostBytes, stderr: stderr.lostBytes }
   return lost.stdout + lost.stderr > 0 ? { lost } : {}
 }
 
 /** Calls `stop` once, after the timeout or when the signal aborts. Returns a function that cancels this. */
-function whenStopped({ timeoutMs, signal }: RunOptions, stop: (error: Error) => void): () => void {
+function whenStopped({ timeoutMs, signal }: SshRunOptions, stop: (error: Error) => void): () => void {
   const aborted = (): void => end(signal?.reason)
   const cancel = (): void => {
     clearTimeout(timer)

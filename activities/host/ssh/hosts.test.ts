@@ -14,7 +14,7 @@ import {
   type HostsOptions,
   SshHost,
 } from './hosts.ts'
-import type { Command, RemoteHost } from './remote-host.ts'
+import type { RemoteCommand, RemoteHost } from './remote-host.ts'
 
 jest.setTimeout(30_000)
 
@@ -121,7 +121,7 @@ test('the error for a host that allows no session names the setting to change', 
 
 describe('a command that only reads', () => {
   const script = 'printf "%s" "$1"; echo "$2" >&2; exit 7'
-  const reading = (host: RemoteHost, argv: readonly string[], more: Partial<Command> = {}) =>
+  const reading = (host: RemoteHost, argv: readonly string[], more: Partial<RemoteCommand> = {}) =>
     host.exec({ argv, reads: true, ...more })
 
   test('has its own outputs and exit code, also after others in the same shell', async () => {

@@ -5,12 +5,12 @@ import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../.
 import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
 import { type ConnectSettings, defaultConnectSettings, describeHost } from './connect.ts'
-import { CommandTimeout, type Ran, type RunOptions } from './connection.ts'
+import { CommandTimeout, type SshResult, type SshRunOptions } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
 import { ConnectionLost } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
-import type { Command, Exited, JobOptions, RemoteHost } from './remote-host.ts'
+import type { RemoteCommand, Exited, JobOptions, RemoteHost } from './remote-host.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { hostNamed } from '../../common/look-up.ts'
 
@@ -47,7 +47,7 @@ export interface CommandSent {
   readonly prints?: 'data' | undefined
 }
 
-export interface CommandOutcome extends Pick<Ran, 'stdout' | 'stderr' | 'lost'> {
+export interface CommandOutcome extends Pick<SshResult, 'stdout' | 'stderr' | 'lost'> {
   /** The duration. */
   readonly ms: number
   /** Missing if the command did not run or its exit code never arrived. */
@@ -110,7 +110,7 @@ export class SshHost implements RemoteHost {
     this.#scope = scope
   }
 
-  exec(command: Command): Promise<Exited> {
+  exec(command: RemoteCommand): Promise<Exited> {
     const { stdin = '', timeoutMs = 30_000, reads, prints } = command
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
@@ -119,7 +119,7 @@ export class SshHost implements RemoteHost {
     )
   }
 
-  job(key: string, command: Command, options: JobOptions = {}): Promise<Exited> {
+  job(key: string, command: RemoteCommand, options: JobOptions = {}): Promise<Exited> {
     const argv = this.privilegedArgv(command.argv)
     const { attempt, repeated = false } = this.#scope
     const { reconnectMs } = this.#shared
@@ -154,7 +154,7 @@ export class SshHost implements RemoteHost {
   }
 
   /** Runs a command without a retry and without `onCommand`. Throws `ConnectionLost`, or an error of `connect`. */
-  async run(argv: readonly string[], options: RunOptions): Promise<Ran> {
+  async run(argv: readonly string[], options: SshRunOptions): Promise<SshResult> {
     const connection = await this.#shared.pool.connection(this.name)
     return connection.run(argv, { ...options, rights: rightsOf(argv) })
   }
@@ -163,7 +163,7 @@ export class SshHost implements RemoteHost {
    * Runs a command without `onCommand`. Makes one retry over a new connection if the old one turned out to be dead
    * before the command was sent. Throws the errors of `exec`.
    */
-  runWithRetry(argv: readonly string[], options: RunOptions): Promise<Ran> {
+  runWithRetry(argv: readonly string[], options: SshRunOptions): Promise<SshResult> {
     const run = () => this.run(argv, options)
     return this.#explained(
       argv,
@@ -175,7 +175,7 @@ export class SshHost implements RemoteHost {
   }
 
   /** Runs a command that may change something, with a stream as its stdin. Makes no retry. Throws the errors of `exec`. */
-  send(argv: readonly string[], options: RunOptions): Promise<Exited> {
+  send(argv: readonly string[], options: SshRunOptions): Promise<Exited> {
     const all = this.privilegedArgv(argv)
     return this.#observed({ kind: 'exec', host: this.name, argv: all }, () =>
       this.#explained(all, this.run(all, options)),
@@ -242,11 +242,11 @@ export class SshHost implements RemoteHost {
     )
   }
 
-  async #observed(sent: CommandSent, run: () => Promise<Ran>): Promise<Ran> {
+  async #observed(sent: CommandSent, run: () => Promise<SshResult>): Promise<SshResult> {
     const onOutcome = await this.#scope.onCommand?.(sent)
     const startMs = performance.now()
     const took = (): number => Math.round(performance.now() - startMs)
-    let ran: Ran
+    let ran: SshResult
     try {
       ran = await run()
     } catch (cause) {
@@ -267,7 +267,7 @@ export function isBrokenOff(error: unknown): error is Error {
 }
 
 /** Repeats a call a few times if the connection to a host breaks. The call must be safe to repeat. */
-export async function overBreaks<Result>(
+export async function retryOverBreaks<Result>(
   signal: AbortSignal | undefined,
   call: () => Promise<Result>,
 ): Promise<Result> {

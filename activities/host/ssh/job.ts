@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
-import type { RunOptions, Ran } from './connection.ts'
+import type { SshRunOptions, SshResult } from './connection.ts'
 import { type JobFrame, JobFrames } from './job-frames.ts'
 import { markReported, waitForJob } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
@@ -14,7 +14,7 @@ export interface JobHost {
   readonly name: string
   readonly workDir: string
   /** Runs a command without a retry. Throws `ConnectionLost`, or an error of `connect`. */
-  run(argv: readonly string[], options: RunOptions): Promise<Ran>
+  run(argv: readonly string[], options: SshRunOptions): Promise<SshResult>
 }
 
 export interface JobRequest {
@@ -204,7 +204,7 @@ const claimFailed = 93
 /** The host cannot store the job's files, so it never ran the job. */
 class NotKept extends ActionError {}
 
-function startFailure(host: JobHost, ran: Ran): string {
+function startFailure(host: JobHost, ran: SshResult): string {
   const said = ran.stderr.trim()
   const advice = whyFull(said) || ` Check that ${jobsDirectory(host)} can be written.`
   return `the shell ended with exit code ${ran.code}${said === '' ? '' : ` (${redactedEnd(said, 500)})`}. Nothing was run.${advice}`

@@ -79,8 +79,15 @@ echo none
 
 /** The command that joins its stdin and stdout to a TCP port. Its first line is `open`, `failed` or `none`. */
 export const relayArgv = (address: string, port: number): readonly string[] => [
-  ...['sh', '-c', script, 'quorate-relay'],
-  ...[address, `${port}`, perl, python, bash],
+  'sh',
+  '-c',
+  script,
+  'quorate-relay',
+  address,
+  `${port}`,
+  perl,
+  python,
+  bash,
 ]
 
 const noProgram =

@@ -9,20 +9,20 @@ export interface RemoteHost {
    * the command timed out and was killed, `RefusedError` for an invalid host key, and `UnknownOutcomeError` if the
    * connection broke before the exit code arrived.
    */
-  exec(command: Command): Promise<Exited>
+  exec(command: RemoteCommand): Promise<Exited>
   /**
    * Runs a command that changes something. It runs only once, even if the connection or the worker fails: a second call
    * with the same `key` attaches to the same job. Throws `ActionError` for an exit code other than 0, and
    * `UnknownOutcomeError` if the job disappeared without an exit code.
    */
-  job(key: string, command: Command, options?: JobOptions): Promise<Exited>
+  job(key: string, command: RemoteCommand, options?: JobOptions): Promise<Exited>
   /** Only in a plan: notes the data that would be sent to this host, and ends the action. */
   readonly refuseTransfer?: (what: string) => never
   /** Only in a plan: the real host, for commands that stream their output. */
   readonly readFrom?: RemoteHost
 }
 
-export interface Command {
+export interface RemoteCommand {
   /** Use `['sh', '-c', SCRIPT, 'name', ...args]` for a script, and never paste arguments into its text. */
   readonly argv: readonly string[]
   /** The command as a plan shows it, without the programs that run it. */

@@ -11,6 +11,15 @@ import { verifyCommand } from './verify.ts'
 
 /** The commands that begin with `quorate audit`. */
 export const auditCommands: readonly Command[] = [
-  ...[list, show, report, serve, verifyCommand, exportCommand],
-  ...[collect, holdCommand, releaseCommand, gc, prepare],
+  list,
+  show,
+  report,
+  serve,
+  verifyCommand,
+  exportCommand,
+  collect,
+  holdCommand,
+  releaseCommand,
+  gc,
+  prepare,
 ]

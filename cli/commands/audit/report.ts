@@ -76,7 +76,7 @@ async function written(
     limits: format === 'json' ? everything : readable,
   })
   if (read === undefined) throw new UsageError(`There is no run ${run} on record.`)
-  const text = await textOf(format, read, flags.on('full'))
+  const text = await formatReport(format, read, flags.on('full'))
   if (out === undefined) terminal.out(text.trimEnd())
   else {
     await writeFile(out, text, { mode: 0o600 })
@@ -85,7 +85,7 @@ async function written(
   return sayIfChanged(terminal, verification)
 }
 
-async function textOf(format: Wanted['format'], report: Report, full: boolean): Promise<string> {
+async function formatReport(format: Wanted['format'], report: Report, full: boolean): Promise<string> {
   if (format === 'json') return (await import('../../../audit/report/json.ts')).jsonReport(report)
   if (format === 'md')
     return (await import('../../../audit/report/markdown.ts')).markdownReport(report, Date.now(), { full })

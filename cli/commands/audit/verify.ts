@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { counted } from '../../../audit/report/times.ts'
-import type { Finding, Verification } from '../../../audit/record/store.ts'
+import type { VerificationFinding, Verification } from '../../../audit/record/store.ts'
 import { type Command, type Flags, type FlagSpec, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { recordFlag, withRecord } from '../../record.ts'
@@ -86,7 +86,7 @@ function print(
   for (const finding of notes) say('·', sentenceOf(finding))
 }
 
-function sentenceOf({ workflow, seq, message }: Finding): string {
+function sentenceOf({ workflow, seq, message }: VerificationFinding): string {
   if (workflow === undefined) return message
   return `${workflow}${seq === undefined ? '' : `, event ${seq}`}: ${message}`
 }

@@ -2,7 +2,7 @@ import type { CutOptions } from '../../../lab/hosts/faults.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { type Command, type Flags, unknownName, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { directoryFlag, listIn, runningLab } from './running-lab.ts'
+import { directoryFlag, listIn, findRunningLab } from './running-lab.ts'
 
 export const fault: Command = {
   name: 'lab hosts fault',
@@ -35,7 +35,7 @@ export const fault: Command = {
     const [kind = '', host] = positionals
     const inject = Object.hasOwn(faults, kind) ? faults[kind] : undefined
     if (inject === undefined) throw unknownName('fault', kind, Object.keys(faults))
-    const lab = await runningLab(invocation)
+    const lab = await findRunningLab(invocation)
     if (host !== undefined) requireHost(lab, host)
     else if (kind !== 'heal')
       throw new UsageError(

@@ -6,7 +6,7 @@ import { type Command, type Flags, type Invocation, UsageError } from '../../com
 import { exitCodes } from '../../exit-codes.ts'
 import { roomIn, table } from '../../view/table.ts'
 import { fault } from './fault.ts'
-import { directoryFlag, directoryOf, listIn, runningLab } from './running-lab.ts'
+import { directoryFlag, directoryOf, listIn, findRunningLab } from './running-lab.ts'
 import { shell } from './shell.ts'
 
 const install: Command = {
@@ -132,7 +132,7 @@ const status: Command = {
   flags: { directory: directoryFlag },
   positionals: { min: 0, max: 0 },
   async run(invocation) {
-    return show(invocation, await runningLab(invocation))
+    return show(invocation, await findRunningLab(invocation))
   },
 }
 
@@ -184,7 +184,10 @@ async function show({ flags, terminal }: Invocation, lab: HostsLab) {
     return exitCodes.done
   }
   const rows = hosts.map(({ name, address, kind, state, member, version, leader }) => [
-    ...[name, address, kind, state],
+    name,
+    address,
+    kind,
+    state,
     member === null ? '' : `${member} ${version ?? ''}${leader ? ', leads' : ''}`,
   ])
   terminal.out(table(['HOST', 'ADDRESS', 'KIND', 'STATE', 'MEMBER'], rows, roomIn(terminal)))

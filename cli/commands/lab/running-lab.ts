@@ -17,7 +17,7 @@ export function directoryOf({ flags, environment }: Pick<Invocation, 'flags' | '
 }
 
 /** Returns the lab in the directory. Throws an error if none is running. */
-export async function runningLab(invocation: Invocation): Promise<HostsLab> {
+export async function findRunningLab(invocation: Invocation): Promise<HostsLab> {
   const { requireHostsLab } = await import('../../../lab/hosts/requirements.ts')
   requireHostsLab()
   const { runningHostsLab } = await import('../../../lab/hosts/handle.ts')

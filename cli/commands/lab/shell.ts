@@ -9,7 +9,7 @@ import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory } from '../../home.ts'
 import { onInterrupt } from '../../interrupt.ts'
 import { takeDirectory } from '../up.ts'
-import { directoryFlag, runningLab } from './running-lab.ts'
+import { directoryFlag, findRunningLab } from './running-lab.ts'
 
 export const shell: Command = {
   name: 'lab hosts shell',
@@ -21,7 +21,7 @@ continues.`,
   flags: { directory: directoryFlag },
   positionals: { min: 0, max: 0 },
   async run(invocation) {
-    const lab = await runningLab(invocation)
+    const lab = await findRunningLab(invocation)
     const directory = takeDirectory(homeDirectory(invocation.environment), 'hosts-lab-shell')
     const interrupt = onInterrupt()
     try {
@@ -60,7 +60,9 @@ async function runShell(
     const { inventory, kubernetes } = lab
     const environment = {
       ...onlyServer(withoutSettings(given), address),
-      ...{ QUORATE_HOME: home, QUORATE_INVENTORY: inventory, QUORATE_TEMPORAL_UI: uiUrl },
+      QUORATE_HOME: home,
+      QUORATE_INVENTORY: inventory,
+      QUORATE_TEMPORAL_UI: uiUrl,
       KUBECONFIG: kubernetes?.kubeconfig ?? '/dev/null',
     }
     const mark = { lab: randomUUID(), host: 'worker' }

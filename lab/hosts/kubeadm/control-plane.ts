@@ -142,8 +142,14 @@ const settingsOf = (
  * Available Clusters with kubeadm", "Manual certificate distribution".
  */
 const sharedFiles = [
-  ...['ca.crt', 'ca.key', 'sa.key', 'sa.pub', 'front-proxy-ca.crt', 'front-proxy-ca.key'],
-  ...['etcd/ca.crt', 'etcd/ca.key'],
+  'ca.crt',
+  'ca.key',
+  'sa.key',
+  'sa.pub',
+  'front-proxy-ca.crt',
+  'front-proxy-ca.key',
+  'etcd/ca.crt',
+  'etcd/ca.key',
 ]
 
 function copy(from: string, to: string): void {

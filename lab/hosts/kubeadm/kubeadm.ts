@@ -46,9 +46,17 @@ export async function runKubeadm(
  */
 export function initWithout(...phases: readonly string[]): readonly string[] {
   const never = [
-    ...['preflight', 'control-plane/controller-manager', 'control-plane/scheduler', 'wait-control-plane'],
-    ...['upload-config', 'upload-certs', 'mark-control-plane', 'bootstrap-token', 'kubelet-finalize'],
-    ...['addon', 'show-join-command'],
+    'preflight',
+    'control-plane/controller-manager',
+    'control-plane/scheduler',
+    'wait-control-plane',
+    'upload-config',
+    'upload-certs',
+    'mark-control-plane',
+    'bootstrap-token',
+    'kubelet-finalize',
+    'addon',
+    'show-join-command',
   ]
   return ['init', `--skip-phases=${[...never, ...phases].join(',')}`]
 }

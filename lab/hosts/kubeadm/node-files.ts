@@ -1,4 +1,4 @@
-import type { HostFile } from '../host-file.ts'
+import type { LabHostFile } from '../host-file.ts'
 import { pauseImage } from './image-store.ts'
 
 /** The folder of the kubelet's manifests. Source: Kubernetes, `GetStaticPodDirectory` in kubeadm's constants.go. */
@@ -74,7 +74,7 @@ ${Object.entries({ 'vm/overcommit_memory': 1, 'kernel/panic': 10, 'kernel/panic_
 const kubelet = 'usr/lib/systemd/system/kubelet.service'
 
 /** The files of a host with a kubelet, apart from those that kubeadm writes. */
-export const nodeFiles: readonly HostFile[] = [
+export const nodeFiles: readonly LabHostFile[] = [
   { path: 'etc/containerd/config.toml', text: containerdSettings },
   { path: kubelet, text: kubeletUnit },
   { path: `${kubelet}.d/10-kubeadm.conf`, text: kubeadmSettings },

@@ -331,16 +331,12 @@ describeOnHosts('a new cluster on bare hosts', () => {
       'initial-advertise-peer-urls': url(2380),
       'initial-cluster': `registry=${url(2380)}`,
       'initial-cluster-token': 'registry',
-      ...{
-        'cert-file': `${pki}/server.crt`,
-        'key-file': `${pki}/server.key`,
-        'trusted-ca-file': `${pki}/ca.crt`,
-      },
-      ...{
-        'client-cert-auth': 'true',
-        'peer-cert-file': `${pki}/peer.crt`,
-        'peer-key-file': `${pki}/peer.key`,
-      },
+      'cert-file': `${pki}/server.crt`,
+      'key-file': `${pki}/server.key`,
+      'trusted-ca-file': `${pki}/ca.crt`,
+      'client-cert-auth': 'true',
+      'peer-cert-file': `${pki}/peer.crt`,
+      'peer-key-file': `${pki}/peer.key`,
       'peer-trusted-ca-file': `${pki}/ca.crt`,
     }
     const flags = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`)

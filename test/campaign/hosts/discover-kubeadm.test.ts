@@ -28,9 +28,16 @@ describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
 
   const discover = (...hosts: readonly string[]) =>
     quorate([
-      ...['inventory', 'discover', ...hosts.map((host) => `ops@${lab.host(host).address}`), '--yes'],
-      ...['--inventory', file, '--identity', join(lab.directory, 'ssh/id_ed25519')],
-      ...['--known-hosts', join(lab.directory, 'ssh/known_hosts')],
+      'inventory',
+      'discover',
+      ...hosts.map((host) => `ops@${lab.host(host).address}`),
+      '--yes',
+      '--inventory',
+      file,
+      '--identity',
+      join(lab.directory, 'ssh/id_ed25519'),
+      '--known-hosts',
+      join(lab.directory, 'ssh/known_hosts'),
     ])
 
   test('a user who may not look is told so', async () => {

@@ -43,8 +43,12 @@ describeOnHosts('`quorate inventory discover`', () => {
   const sh = (host: string, script: string) => shell(lab, host, script)
   const at = (host: string) => `ops@${lab.host(host).address}`
   const trust = () => [
-    ...['--inventory', file, '--identity', join(lab.directory, 'ssh/id_ed25519')],
-    ...['--known-hosts', join(lab.directory, 'ssh/known_hosts')],
+    '--inventory',
+    file,
+    '--identity',
+    join(lab.directory, 'ssh/id_ed25519'),
+    '--known-hosts',
+    join(lab.directory, 'ssh/known_hosts'),
   ]
   const discover = (hosts: readonly string[], ...flags: readonly string[]) =>
     quorate(['inventory', 'discover', ...hosts, ...trust(), ...flags])
@@ -70,7 +74,12 @@ describeOnHosts('`quorate inventory discover`', () => {
   /** What an inventory says about the cluster, without the names of files on this machine. */
   const told = ({ hosts, clusters }: Inventory, cluster: string) => ({
     hosts: Object.values(hosts).map(({ name, address, workDir, ssh: { user, port, sudo } }) => ({
-      ...{ name, address, workDir, user, port, sudo },
+      name,
+      address,
+      workDir,
+      user,
+      port,
+      sudo,
     })),
     members: clusters[cluster]?.members,
     etcd: clusters[cluster]?.etcd,
@@ -101,8 +110,12 @@ describeOnHosts('`quorate inventory discover`', () => {
     )
     const before = readFileSync(file, 'utf8')
     const { code, out } = await quorate([
-      ...['inventory', 'discover', ...lab.hosts.map(({ name }) => name)],
-      ...['--inventory', file, '--yes'],
+      'inventory',
+      'discover',
+      ...lab.hosts.map(({ name }) => name),
+      '--inventory',
+      file,
+      '--yes',
     ])
     expect(out).toMatch(/says all of this already/)
     expect(code).toBe(0)
@@ -115,7 +128,10 @@ describeOnHosts('`quorate inventory discover`', () => {
     expect(() => statSync(file)).toThrow('ENOENT')
     const printed = await discover([at('h1')], '--json')
     expect(JSON.parse(printed.out.slice(printed.out.indexOf('\n{')))).toMatchObject({
-      ...{ inventory: file, differs: true, written: false, remarks: [] },
+      inventory: file,
+      differs: true,
+      written: false,
+      remarks: [],
       found: { clusters: { etcd: { members: { 'etcd-1': 'h1', 'etcd-2': 'h2', 'etcd-3': 'h3' } } } },
     })
   })

@@ -22,8 +22,13 @@ async function inspect(): Promise<Inspected> {
     return typeof value === 'string' ? value : JSON.stringify(value)
   }
   return {
-    ...{ problems: text('problems'), unknown: text('unknown'), advice: text('advice') },
-    ...{ summary: text('summary'), members: text('members'), hosts: text('hosts'), network: text('network') },
+    problems: text('problems'),
+    unknown: text('unknown'),
+    advice: text('advice'),
+    summary: text('summary'),
+    members: text('members'),
+    hosts: text('hosts'),
+    network: text('network'),
   }
 }
 

@@ -162,7 +162,9 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
 
     const revision = Number(backup['revision'])
     expect(outputs).toMatchObject({
-      ...{ way: 'snapshot', restoredRevision: revision, apiServers: [survivor] },
+      way: 'snapshot',
+      restoredRevision: revision,
+      apiServers: [survivor],
       lostObjects: expect.arrayContaining([
         { kind: 'pods', name: 'default/later', now: 'gone' },
         { kind: 'configmaps', name: 'default/later', now: 'gone' },
@@ -170,7 +172,9 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
       unknownPods: [expect.objectContaining({ host: 'h4', namespace: 'default', name: 'later' })],
       revivedObjects: [{ kind: 'configmaps', name: 'default/deleted' }],
       notKnown: [`More may be lost: the data on ${lost.join(', ')} could not be read.`],
-      ...{ otherNodes: [], margin: 0, missingMembers: [lost[1]] },
+      otherNodes: [],
+      margin: 0,
+      missingMembers: [lost[1]],
       members: expect.arrayContaining([`${survivor} on ${survivor}`, 'h4 on h4']),
     })
     const { lost: missing } = await writer.verify(endpointOn(survivor))

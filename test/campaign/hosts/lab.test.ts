@@ -51,8 +51,11 @@ describeOnHosts('a hosts lab with every kind of host', () => {
   const ssh = (host: string, ...command: readonly string[]): Promise<string> => {
     const file = (name: string): string => join(lab.directory, 'ssh', name)
     const options = [
-      ...[`UserKnownHostsFile=${file('known_hosts')}`, 'GlobalKnownHostsFile=/dev/null'],
-      ...['StrictHostKeyChecking=yes', 'BatchMode=yes', 'ConnectTimeout=5'],
+      `UserKnownHostsFile=${file('known_hosts')}`,
+      'GlobalKnownHostsFile=/dev/null',
+      'StrictHostKeyChecking=yes',
+      'BatchMode=yes',
+      'ConnectTimeout=5',
     ].flatMap((option) => ['-o', option])
     const target = `ops@${lab.host(host).address}`
     return runCommand('ssh', ['-F', 'none', '-i', file('id_ed25519'), ...options, target, ...command], {

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
-import { nextStartFindings } from '../../../activities/etcd/service/next-start.ts'
-import { readingContext } from '../../../activities/engine/execute/reading-context.ts'
+import { checkNextStart } from '../../../activities/etcd/service/next-start.ts'
+import { createReadingContext } from '../../../activities/engine/execute/reading-context.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
@@ -37,8 +37,8 @@ describeOnHosts('what breaks the next start of a member under systemd', () => {
 
   async function found(host: string) {
     const run = { id: 'run', key: 'run', runbook: 'test', hash: '' }
-    const context = await readingContext(acting.environment, { run }, new AbortController().signal)
-    return nextStartFindings(context, { cluster: 'demo', host })
+    const context = await createReadingContext(acting.environment, { run }, new AbortController().signal)
+    return checkNextStart(context, { cluster: 'demo', host })
   }
 
   test('nothing does on a host as it was installed', async () => {

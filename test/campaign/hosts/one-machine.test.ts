@@ -24,7 +24,12 @@ describeOnHosts('members on one machine', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({
-      ...{ version: '3.5', versions: ['3.6'], members: 1, spares: 0, tls: false, start: false },
+      version: '3.5',
+      versions: ['3.6'],
+      members: 1,
+      spares: 0,
+      tls: false,
+      start: false,
       prepare: (lab) =>
         editInventory({ lab }, (source) => {
           const entry = (place: number) => ({

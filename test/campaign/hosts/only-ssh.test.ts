@@ -150,8 +150,15 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       join(lab.directory, 'ssh/known_hosts'),
     ]
     const found = await quorate([
-      ...['inventory', 'discover', `ops@${lab.host('h5').address}`, '--inventory', file],
-      ...['--cluster', 'demo', '--yes', ...trust],
+      'inventory',
+      'discover',
+      `ops@${lab.host('h5').address}`,
+      '--inventory',
+      file,
+      '--cluster',
+      'demo',
+      '--yes',
+      ...trust,
     ])
     expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
     const own = actingOn(file)

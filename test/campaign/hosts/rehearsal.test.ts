@@ -15,12 +15,11 @@ describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
     ...process.env,
     PATH: `${root}:${process.env['PATH']}`,
     QUORATE_HOME: join(root, 'home'),
-    ...{
-      QUORATE_INVENTORY: `${real}/inventory.yaml`,
-      QUORATE_STATE: real,
-      QUORATE_POLICY: `${real}/policy.yaml`,
-    },
-    ...{ TEMPORAL_ADDRESS: 'no address', TEMPORAL_NAMESPACE: 'real' },
+    QUORATE_INVENTORY: `${real}/inventory.yaml`,
+    QUORATE_STATE: real,
+    QUORATE_POLICY: `${real}/policy.yaml`,
+    TEMPORAL_ADDRESS: 'no address',
+    TEMPORAL_NAMESPACE: 'real',
   }
   const type = (script: string, typed = '') =>
     new Promise<{ failed: boolean; out: string }>((done) => {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { changedSinceStart } from '../../../activities/etcd/inspect/process-state.ts'
+import { findChangedSinceStart } from '../../../activities/etcd/inspect/process-state.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
@@ -34,7 +34,7 @@ describeOnHosts('an etcd that runs', () => {
 
   test('has not read an authority that was changed after its start', async () => {
     const host = acting.environment.hosts(await acting.environment.inventory()).host('h1')
-    const changed = () => changedSinceStart(host, '/var/lib/etcd', [`${pki}/ca.crt`, `${pki}/server.crt`])
+    const changed = () => findChangedSinceStart(host, '/var/lib/etcd', [`${pki}/ca.crt`, `${pki}/server.crt`])
     expect(await changed()).toEqual([])
     await until('the change to count', async () => {
       await shell(world.lab, 'h1', `touch ${pki}/ca.crt`)

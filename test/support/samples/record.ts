@@ -102,13 +102,11 @@ export function inspection(members: Readonly<Record<string, Seen>>): Json {
   const quorum = Math.floor(voters.length / 2) + 1
   const up = voters.filter(([, { down }]) => down === undefined).length
   return {
-    ...{
-      clusterId: 'cdf818194e3a8c32',
-      voters: voters.length,
-      quorum,
-      margin: up - quorum,
-      version: '3.6.16',
-    },
+    clusterId: 'cdf818194e3a8c32',
+    voters: voters.length,
+    quorum,
+    margin: up - quorum,
+    version: '3.6.16',
     members: all.map(([name, { host, leads = false, learner = false, down = '' }]) => ({
       name,
       host,

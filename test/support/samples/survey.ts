@@ -3,9 +3,9 @@ import { quorumOf, summaryOf } from '../../../activities/etcd/inspect/assess.ts'
 import { type Inspection, type MemberView, unknownLag } from '../../../activities/etcd/inspect/inspection.ts'
 import type {
   DatabaseSeen,
-  HostSeen,
+  SurveyedHost,
   Surveyed,
-  Way,
+  NetworkPath,
 } from '../../../activities/etcd/maintenance/survey-view.ts'
 
 /**
@@ -18,7 +18,7 @@ export interface Sample extends Partial<
   readonly members?: number
   readonly spares?: number
   readonly member?: Readonly<Record<string, Partial<MemberView>>>
-  readonly host?: Readonly<Record<string, Partial<HostSeen>>>
+  readonly host?: Readonly<Record<string, Partial<SurveyedHost>>>
   /** Closed connections, such as `h1>h2`. */
   readonly closed?: readonly string[]
   readonly database?: Readonly<Record<string, Partial<DatabaseSeen>>>
@@ -110,7 +110,7 @@ export const down: Partial<MemberView> = {
   why: 'it does not answer',
 }
 
-export const silent: Partial<HostSeen> = {
+export const silent: Partial<SurveyedHost> = {
   reachable: false,
   why: 'no answer within 10 s.',
   service: 'unknown',
@@ -161,7 +161,7 @@ function memberOf(at: number, { member }: Sample): MemberView {
   }
 }
 
-function hostOf(at: number, size: number, { host }: Sample): HostSeen {
+function hostOf(at: number, size: number, { host }: Sample): SurveyedHost {
   const name = `h${at}`
   const isMember = at <= size
   return {
@@ -195,6 +195,6 @@ function hostOf(at: number, size: number, { host }: Sample): HostSeen {
   }
 }
 
-function wayOf(from: string, to: string, { closed = [] }: Sample): Way {
+function wayOf(from: string, to: string, { closed = [] }: Sample): NetworkPath {
   return { from, to, state: closed.includes(`${from}>${to}`) ? 'closed' : 'open' }
 }
