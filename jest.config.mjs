@@ -1,7 +1,16 @@
 import process from 'node:process'
 
 // swc turns the sources (and the ESM-only packages named below) into CommonJS inside Jest.
-const esmOnly = ['@marcbachmann/cel-js', 'age-encryption', '@noble', '@scure', 'get-east-asian-width']
+const esmOnly = [
+  '@marcbachmann/cel-js',
+  'age-encryption',
+  '@noble',
+  '@scure',
+  'string-width',
+  'get-east-asian-width',
+  'strip-ansi',
+  'ansi-regex',
+]
 
 export default {
   testEnvironment: 'node',

@@ -17,9 +17,6 @@ try {
   console.error(error instanceof Error ? error.message : String(error))
   process.exit(1)
 }
-// These commands compile each runbook once. V8 would spend more time on optimising than it saves.
-if (['lint', 'run', 'runbooks'].includes(process.argv[2]))
-  process.getBuiltinModule('node:v8').setFlagsFromString('--no-opt')
 const { main } = await import('../dist/command/main.js')
 const code = await main(process.argv.slice(2))
 // After Ctrl-C a download may still be running. Everything else has ended.

@@ -20,7 +20,8 @@ const bundled = [
   '@temporalio/common',
   '@temporalio/envconfig',
   '@temporalio/proto',
-  'get-east-asian-width',
+  'diff',
+  'string-width',
   'yaml',
   'zod',
 ]
@@ -111,9 +112,6 @@ await build({
   // Only workers use the messages of `coresdk`.
   plugins: [commandParts, messages((definitions) => delete definitions.coresdk)],
 })
-
-// `lint` starts this file as a thread.
-await build({ ...shared, entryPoints: ['dist/cli/files/parse-thread.js'], outfile: 'dist/parse-thread.js' })
 
 await build({
   ...shared,

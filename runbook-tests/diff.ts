@@ -1,3 +1,5 @@
+import { diffArrays } from 'diff'
+
 interface DiffOptions<Expected, Actual> {
   readonly matches: (expected: Expected, actual: Actual) => boolean
   readonly expectedText: (expected: Expected) => string
@@ -10,48 +12,15 @@ export function diff<Expected, Actual>(
   actual: readonly Actual[],
   { matches, expectedText, actualText }: DiffOptions<Expected, Actual>,
 ): readonly string[] {
-  const common = commonLengths(expected, actual, matches)
-  const lines: string[] = []
-  let [row, column] = [0, 0]
-  while (row < expected.length || column < actual.length) {
-    const [wanted, found] = [expected[row], actual[column]]
-    if (wanted !== undefined && found !== undefined && matches(wanted, found)) {
-      lines.push(`  ${actualText(found)}`)
-      row++
-      column++
-    } else if (
-      wanted !== undefined &&
-      (found === undefined || at(common, row + 1, column) >= at(common, row, column + 1))
-    ) {
-      lines.push(`- ${expectedText(wanted)}`)
-      row++
-    } else if (found !== undefined) {
-      lines.push(`+ ${actualText(found)}`)
-      column++
-    }
-  }
+  const wanted = expected.map((value) => ({ value, text: expectedText(value) }))
+  const found = actual.map((value) => ({ value, text: actualText(value) }))
+  const lines = diffArrays(wanted, found, {
+    comparator: (one, other) => matches(one.value, other.value),
+  }).flatMap(({ value, removed, added }) =>
+    value.map(({ text }) => `${removed ? '-' : added ? '+' : ' '} ${text}`),
+  )
   return lines.every(isEqual) ? [] : shortened(lines)
 }
-
-/** The length of the longest common subsequence from each pair of positions on. */
-function commonLengths<Expected, Actual>(
-  expected: readonly Expected[],
-  actual: readonly Actual[],
-  matches: (expected: Expected, actual: Actual) => boolean,
-): readonly number[][] {
-  const table = Array.from({ length: expected.length + 1 }, () => Array<number>(actual.length + 1).fill(0))
-  for (const [row, wanted] of [...expected.entries()].toReversed()) {
-    for (const [column, found] of [...actual.entries()].toReversed()) {
-      const both = matches(wanted, found) ? at(table, row + 1, column + 1) + 1 : 0
-      const cells = table[row]
-      if (cells) cells[column] = Math.max(both, at(table, row + 1, column), at(table, row, column + 1))
-    }
-  }
-  return table
-}
-
-const at = (table: readonly (readonly number[])[], row: number, column: number): number =>
-  table[row]?.[column] ?? 0
 
 const CONTEXT_LINES = 3
 

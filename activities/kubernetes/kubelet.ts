@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { folderOn, inFolder, isManageable } from './control-plane.ts'
+import { shellScript } from '../common/shell-script.ts'
 
 export const kubeletRestart = defineAction({
   name: 'kubernetes.kubelet.restart',
@@ -38,16 +39,4 @@ else rc-service --exists kubelet 2>/dev/null; fi ||
 exit 0
 `
 
-const restartScript = String.raw`
-former=$(named kubelet)
-restart_kubelet ||
-  fail 'the kubelet could not be restarted. See its log: journalctl --unit kubelet'
-pid= waited=0
-while [ -z "$pid" ] || [ "$pid" = "$former" ]; do
-  [ "$waited" -lt 300 ] || fail 'the kubelet did not start again within 60 s. See its log: journalctl --unit kubelet'
-  waited=$((waited + 1))
-  nap
-  pid=$(named kubelet)
-done
-exit 0
-`
+const restartScript = shellScript('kubernetes/kubelet-restart.sh')

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { components, folderOn, inFolder, isManageable } from './control-plane.ts'
+import { shellScript } from '../common/shell-script.ts'
 
 const shared = {
   effect: 'change',
@@ -78,22 +79,7 @@ done
 exit 0
 `
 
-/** Arguments: the components. A hidden file is none that the kubelet or `starting` sees. */
-const stopScript = String.raw`
-umask 077
-for component in "$@"; do
-  starting "$component" "$folder" | while IFS= read -r file; do
-    name=$(basename "$file")
-    mkdir -p "$store" || exit 1
-    [ ! -f "$store/$name" ] || mv -f "$store/$name" "$store/.$name.former" || exit 1
-    mv -f "$file" "$store/$name" || exit 1
-  done || exit 1
-done
-for component in "$@"; do
-  [ -z "$(starting "$component" "$store")" ] || until_gone "$component"
-done
-exit 0
-`
+const stopScript = shellScript('kubernetes/switch-stop.sh')
 
 /** Arguments: the components. The manifest gets its place by a rename, because the kubelet would read half a file. */
 const startScript = String.raw`

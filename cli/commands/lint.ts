@@ -14,11 +14,8 @@ export const lint: Command = {
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
     const paths = [...new Set(positionals.flatMap(filesMeant))]
-    const { parseAhead } = await import('../files/parse-ahead.ts')
-    const linted = await parseAhead(paths, async () => {
-      const { lintFiles } = await import('../files/lint-files.ts')
-      return lintFiles(paths, environment)
-    })
+    const { lintFiles } = await import('../files/lint-files.ts')
+    const linted = await lintFiles(paths, environment)
     const texts = new Map(linted.flatMap((file) => [...file.texts]))
     // Sorting removes duplicates, which occur when several runbooks call the same one.
     const problems = sortProblems(linted.flatMap((file) => file.problems))

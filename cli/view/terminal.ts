@@ -1,4 +1,4 @@
-import { eastAsianWidth } from 'get-east-asian-width'
+import stringWidth from 'string-width'
 
 /** The output of a command, and the keyboard if there is one. */
 export interface Terminal {
@@ -73,23 +73,18 @@ export function plainLine(text: string): string {
 }
 
 /** The number of columns that a text takes. East Asian letters and emoji take two, styles none. */
-export function widthOf(text: string): number {
-  if (/^[ -~]*$/.test(text)) return text.length
-  let width = 0
-  // oxlint-disable-next-line no-control-regex -- the styles are what is taken out
-  for (const character of text.replace(/\u001b\[[0-9;]*m|[\p{Mn}\p{Me}\p{Cf}]/gu, ''))
-    width += eastAsianWidth(character.codePointAt(0) ?? 0)
-  return width
-}
+export const widthOf = (text: string): number => stringWidth(text)
 
 export const padded = (text: string, columns: number): string =>
   text + ' '.repeat(Math.max(0, columns - widthOf(text)))
+
+const characters = new Intl.Segmenter()
 
 /** Returns the beginning of a text that takes at most `columns`. */
 function startOf(text: string, columns: number): string {
   if (/^[ -~]*$/.test(text)) return text.slice(0, columns)
   let [used, end] = [0, 0]
-  for (const character of text) {
+  for (const { segment: character } of characters.segment(text)) {
     if ((used += widthOf(character)) > columns) return text.slice(0, end)
     end += character.length
   }

@@ -31,8 +31,6 @@ import type { ScalarStyle, YamlEntry, YamlFile, YamlNode } from './yaml-node.ts'
  */
 export function readYaml(file: string, text: string): Checked<YamlFile> {
   const source = sourceOf(file, text)
-  const root = parsedAhead?.(text)
-  if (root !== undefined) return { ok: true, value: { source, root } }
   const exceeded = limitExceeded(source)
   if (exceeded !== undefined) return { ok: false, problems: [exceeded] }
   try {
@@ -40,16 +38,6 @@ export function readYaml(file: string, text: string): Checked<YamlFile> {
   } catch (error) {
     return { ok: false, problems: [problemAt(source, start, syntax(String(error)))] }
   }
-}
-
-/** Returns what `readYaml` has made of a valid text in another thread, if it is there by now. */
-export type ParsedAhead = (text: string) => YamlNode | undefined
-
-let parsedAhead: ParsedAhead | undefined
-
-/** Lets `readYaml` take results from another thread. That changes only its speed. */
-export function takeParsedFrom(source: ParsedAhead | undefined): void {
-  parsedAhead = source
 }
 
 const start: Range = { start: 0, end: 1 }

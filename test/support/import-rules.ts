@@ -15,7 +15,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
   dsl: { rooms: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js'] },
   workflows: { rooms: ['dsl'], packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves'] },
   // It runs runbooks without a cluster.
-  'runbook-tests': { rooms: ['dsl', 'workflows'], packages: ['zod'] },
+  'runbook-tests': { rooms: ['dsl', 'workflows'], packages: ['diff', 'zod'] },
   activities: {
     rooms: ['dsl'],
     typesOf: [

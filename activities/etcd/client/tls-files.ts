@@ -3,6 +3,7 @@ import { readFile, stat } from 'node:fs/promises'
 import type { ClientTls } from '../../../dsl/inventory/inventory.ts'
 import { InputError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
+import { certificateBlocks } from '../../common/pem.ts'
 
 /** The trusted authorities and the client certificate of a connection, as PEM. */
 export interface TlsMaterial {
@@ -94,10 +95,8 @@ const whyUnreadable: ReadonlyMap<string | undefined, string> = new Map([
   ['EACCES', 'this user may not read it'],
 ])
 
-const certificateBlocks = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g
-
 function certificatesIn(cluster: string, key: keyof ClientTls, path: string, pem: Buffer): CertificateFile {
-  const blocks = pem.toString('latin1').match(certificateBlocks) ?? []
+  const blocks = certificateBlocks(pem.toString('latin1'))
   try {
     const certificates = blocks.map((block) => new X509Certificate(block))
     if (certificates.length > 0) return { key, path, certificates }

@@ -1,6 +1,6 @@
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { findEtcd } from '../inspect/process-state.ts'
 import { flagOf, type Found } from '../settings/settings-text.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /**
  * Finds the process that has the database in a data directory open, and returns the settings that it was started with.
@@ -59,14 +59,4 @@ export function flagsIn(
   })
 }
 
-/**
- * Shell functions: `find_etcd`, and `print_settings`, which prints each argument of that process
- * after `-`, and each variable after `+`.
- */
-export const etcdProcess = String.raw`${findEtcd}
-print_settings() {
-  tr '\n\0' ' \n' <"$process/cmdline" | sed '1d; s/^/-/'
-  tr '\n\0' ' \n' <"$process/environ" | sed -n 's/^ETCD_/+ETCD_/p'
-  echo .
-}
-`
+export const etcdProcess = shellScript('etcd/config/etcd-process.sh')

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { ActionError } from '../../common/failure.ts'
-import { portState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A running API server. */
 export interface ApiServer {
@@ -32,27 +32,4 @@ function parseLine(text: string): ApiServer {
   return { pid, servers, port, answers: state !== 'closed' }
 }
 
-/**
- * Prints pid, servers, port and state of each API server. A flag can be one word or two. With curl, a server counts as
- * closed if its /readyz returns 5xx. The codes 401 and 403 count as ready, because they only mean that it needs a login.
- */
-const script = `${portState}
-ready() {
-  command -v curl >/dev/null 2>&1 || { port_state "$1" "$2"; return; }
-  case $1 in *:*) at="[$1]:$2" ;; *) at="$1:$2" ;; esac
-  case $(curl -sk -o /dev/null -w '%{http_code}' --max-time 3 "https://$at/readyz" 2>/dev/null) in
-    5*) echo closed ;;
-    *) port_state "$1" "$2" ;;
-  esac
-}
-grep -la kube-apiserver /proc/[0-9]*/cmdline 2>/dev/null | while read -r file; do
-  pid=\${file#/proc/}; pid=\${pid%/cmdline}
-  words=$(tr '\\000' '\\n' 2>/dev/null <"$file")
-  valued() { echo "$words" | sed -n "s/^--$1=//p; /^--$1\\$/{n;p;}" | tail -n 1; }
-  servers=$(valued etcd-servers)
-  [ -n "$servers" ] || continue
-  port=$(valued secure-port); port=\${port:-6443}; address=$(valued bind-address)
-  case $address in '' | 0.0.0.0 | ::) address=127.0.0.1 ;; esac
-  printf '%s\\t%s\\t%s\\t%s\\n' "$pid" "$servers" "$port" "$(ready "$address" "$port")"
-done
-`
+const script = shellScript('etcd/dependents/apiserver-process.sh')

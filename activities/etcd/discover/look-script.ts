@@ -1,3 +1,5 @@
+import { shellScript } from '../../common/shell-script.ts'
+
 /**
  * The scripts that look at a host. They only read. Their output has parts: a line with \x01 and the name of the part,
  * then its text. `host-look.ts` reads it.
@@ -6,14 +8,7 @@
 /** The usual directories of etcd's programs. By default, only root can write to them. */
 const usualPlaces = '/opt/etcd/current /opt/etcd/bin /opt/etcd /usr/local/bin /usr/bin /opt/bin'
 
-const functions = String.raw`
-part() { printf '\n\001%s\n' "$*"; }
-# Prints a file as a part. Says so if it exists and cannot be read.
-file() {
-  if [ -f "$2" ] && [ -r "$2" ]; then part "$1 $2"; head -c 262144 -- "$2"
-  elif [ -e "$2" ] && [ ! -d "$2" ]; then part "unread $2"; fi
-}
-`
+const functions = shellScript('etcd/discover/look-functions.sh')
 
 /** Who logged in, and whether that user may become root. */
 export const loginScript = String.raw`${functions}
@@ -109,29 +104,7 @@ done
 exit 0
 `
 
-/** Reads more of a host. Arguments: pairs of a kind and a path. */
-export const moreScript = String.raw`${functions}
-while [ "$#" -gt 1 ]; do
-  case $1 in
-    file) file file "$2" ;;
-    real) part "real $2"; readlink -f -- "$2" ;;
-    data)
-      if [ -n "$(ls -A -- "$2" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then
-        part "data $2"
-        ls -ldL -- "$2" | { read -r _ _ user group _; echo "$user:$group"; }
-      fi ;;
-    certificates)
-      for path in "$2"/*.crt "$2"/*.pem "$2"/*.cert; do
-        case $path in *key*) continue ;; esac
-        if [ -f "$path" ]; then file file "$path"; fi
-      done
-      part "keys $2"
-      for path in "$2"/*.key "$2"/*key*.pem; do if [ -f "$path" ] && [ -r "$path" ]; then printf '%s\n' "$path"; fi; done ;;
-  esac
-  shift 2
-done
-exit 0
-`
+export const moreScript = shellScript('etcd/discover/look-more.sh')
 
 /**
  * Asks a member for the membership, with the certificate that its etcd itself uses and by a program that the host has:

@@ -1,8 +1,8 @@
 import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { containerScript } from './container.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /**
  * Returns the USER:GROUP that etcd runs as on a host, and that must therefore own its data; "" if nothing tells it.
@@ -33,27 +33,7 @@ function ownerByManager(service: Service): readonly [script: string, word: strin
   }
 }
 
-/**
- * `of_data` prints the owner of the database, which etcd has created, or else of a directory for it. A mount point of
- * root without data and without etcd's mode tells nothing: every new file system is like that.
- */
-const ownerFunctions = String.raw`${placeFunctions}
-data=$2
-found() { [ -z "$1" ] || { echo "$1"; exit 0; }; }
-names_of() { ls -ldL -- "$1" | { read -r _ _ user group _; echo "$user:$group"; }; }
-of_data() {
-  for below in /member/snap/db ''; do
-    for path in "$data" "$data".quorate-* "$data"/.quorate-*; do
-      [ -d "$path" ] && [ -e "$path$below" ] || continue
-      names=$(names_of "$path$below")
-      [ "${'$'}{names%:*}" != root ] || holds_data "$path" || ! is_fixed "$data" ||
-        ls -ldL -- "$path" | grep -q "^drwx------" || continue
-      echo "$names"
-      return
-    done
-  done
-}
-`
+const ownerFunctions = shellScript('etcd/host/owner-functions.sh')
 
 /**
  * A unit of root may start etcd through a program that changes the user. A dynamic user exists only while its unit runs.

@@ -1,6 +1,7 @@
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { skipNonData } from '../../host/files/places.ts'
 import { ownerFunction } from '../../host/files/shell-functions.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** The shell function `newest_in DIRECTORY` sets `newest` to the newest segment of a write-ahead log, or to "". */
 export const newestSegment = String.raw`
@@ -10,23 +11,9 @@ newest_in() {
 }
 `
 
-/** Shell function `give DIR OWNER`: changes the owner of a directory and its data. Needs `is_data`. OWNER may be "". */
-export const giveFunction = String.raw`
-give() {
-  [ -n "$2" ] && [ "$(id -u)" -eq 0 ] || return 0
-  chown "$2" "$1/." || return 1
-  for held in "$1"/* "$1"/.*; do ! is_data "$held" || chown -RH "$2" "$held" || return 1; done
-}
-`
+export const giveFunction = shellScript('etcd/host/give-function.sh')
 
-/** Shell function `prepare_directory DIR OWNER`: makes a directory without data ready for a new member. */
-export const prepareFunction = String.raw`${placeFunctions}${giveFunction}
-prepare_directory() {
-  ! holds_data "$1" || return 0
-  mkdir -p -m 0700 "$1" && give "$1" "$2" || return 1
-  chmod 700 "$1/." 2>/dev/null || [ -w "$1" ]
-}
-`
+export const prepareFunction = shellScript('etcd/host/prepare-function.sh')
 
 /** A file in a copy inside a fixed directory. It exists while the entries are partly in the one and partly in the other. */
 export const movingMark = '.quorate-moving'
@@ -86,20 +73,7 @@ data=$1 log=$2 suffix=$3 note=$4
 refuse() { echo "$2" >&2; exit 80; }
 `
 
-const checkMovable = String.raw`
-for part in "$data" ${'$'}{log:+"$log"}; do
-  [ -d "$part" ] || { [ ! -e "$part" ] && [ ! -L "$part" ]; } ||
-    refuse data-directory-movable "$part is neither a directory nor a link to one"
-  home=$(home_of "$part")
-  while [ ! -d "$home" ]; do home=$(dirname "$home"); done
-  [ -w "$home" ] ||
-    refuse data-directory-movable "$home cannot be written to: mount it for writing, or set ssh.sudo in the inventory"
-  [ -d "$part" ] && [ -r /proc/self/mountinfo ] || continue
-  below=$(mount_points | top="$(real_path "$part")/" awk 'index($0, ENVIRON["top"]) == 1 { print; exit }')
-  [ -z "$below" ] ||
-    refuse data-directory-movable "$below is a mount point within $part, and would be moved with the data: mount it outside, and name it as walDir if it has the log"
-done
-`
+const checkMovable = shellScript('etcd/host/check-movable.sh')
 
 /** Changes nothing. Exits with 80 unless data can be moved out of the directories and into them. */
 export const movableScript = `${beginning}${checkMovable}`

@@ -1,5 +1,6 @@
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A fault that keeps a running etcd from taking new clients. `why` has the cure. */
 export interface ProcessFault {
@@ -14,19 +15,7 @@ export async function findProcessFault(host: RemoteHost, dataDir: string): Promi
   return judgeProcess(host.name, (await host.exec({ reads: true, argv, privileged: true })).stdout)
 }
 
-/** A shell function. `find_etcd DATA-DIRECTORY` sets `$process` to the directory in /proc of the etcd that uses the data. */
-export const findEtcd = String.raw`
-find_etcd() {
-  db=$1/member/snap/db
-  [ -d /proc/self/fd ] && [ -e "$db" ] || return 1
-  for process in /proc/[0-9]*; do
-    { read -r name <"$process/comm"; } 2>/dev/null || continue
-    case $name in etcd | etcd[!a-z]*) ;; *) continue ;; esac
-    for fd in "$process"/fd/*; do [ "$fd" -ef "$db" ] && return 0; done
-  done
-  return 1
-}
-`
+export const findEtcd = shellScript('etcd/inspect/find-etcd.sh')
 
 /** Prints the state of the process, the number of its open files, and their limit. Source: proc_pid_status(5). */
 const script = String.raw`${findEtcd}

@@ -8,7 +8,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { hasPrograms } from './has-programs.ts'
 import { type Redirected, redirectRules } from './redirect-rules.ts'
-import { routeTo } from './route-to.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const shared = {
   effect: 'change',
@@ -70,27 +70,7 @@ function peersOf(cluster: Cluster, { host, former }: z.output<typeof shared.inpu
     .filter((one) => one.former !== one.address)
 }
 
-/**
- * Arguments: `begin` or `end`, then pairs of a former and a new address. Reads the rules from stdin. Without a route the
- * kernel would refuse a connection before it is redirected, and with another route it could choose a wrong source address.
- * So each former address gets the route of the new one. 187 marks our routes.
- * Source: ip-route(8), "protocol RTPROTO".
- */
-const changeScript = String.raw`
-${routeTo}
-to=$1; shift
-nft -f - || exit 1
-while [ "$#" -gt 1 ]; do
-  case $1 in *:*) family=-6 former=$1/128 ;; *) family=-4 former=$1/32 ;; esac
-  if [ "$to" = end ]; then ip "$family" route del "$former" proto 187 2>/dev/null
-  else
-    route_to "$2" || exit 1
-    ip "$family" route replace "$former" ${'$'}{via:+via "$via"} dev "$dev" ${'$'}{src:+src "$src"} proto 187 || exit 1
-  fi
-  shift 2
-done
-exit 0
-`
+const changeScript = shellScript('etcd/readdress/redirect-change.sh')
 
 /** Returns the reason why a host cannot redirect addresses, or `undefined`. Changes nothing. */
 export async function checkRedirect(

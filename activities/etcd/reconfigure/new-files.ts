@@ -4,6 +4,7 @@ import { basename, join } from 'node:path'
 import { listLocalPrograms, unreadable } from '../upgrade/programs.ts'
 import { tlsFlags, type TlsUse, tlsUses } from './certificate-settings.ts'
 import { secrets } from '../../common/redact/secrets.ts'
+import { certificateBlocks } from '../../common/pem.ts'
 
 /** A new TLS file for a host. */
 export interface NewFile {
@@ -93,11 +94,9 @@ export function readTls(
   return { server: server ?? {}, peer: peer ?? {} }
 }
 
-const blocks = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g
-
 /** Parses the certificates in a PEM text. `setting` is for error messages. */
 export function certificatesIn(pem: Buffer | string, setting: string): readonly X509Certificate[] {
-  const found = pem.toString('latin1').match(blocks) ?? []
+  const found = certificateBlocks(pem.toString('latin1'))
   if (found.length === 0) throw new Error(`the file for ${setting} has no certificate in PEM`)
   try {
     return found.map((block) => new X509Certificate(block))

@@ -22,6 +22,7 @@ import { tlsPaths } from '../config/model-settings.ts'
 import { findTlsPaths } from '../config/mounts.ts'
 import type { Changes } from './changes.ts'
 import { trialSettings } from './trial-settings.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export const settingsTry = defineAction({
   name: 'etcd.settings.try',
@@ -153,50 +154,4 @@ function lastError(log: string): string {
   return message === undefined ? text.trim() : [message, why].filter(Boolean).join(': ')
 }
 
-/**
- * Arguments: the member's data directory, whose owner etcd runs as, then the result of `started`. The script replaces
- * `@DIR@`, `@CLIENT@` and `@PEER@` by the directory and the ports of the throw-away etcd.
- *
- * etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
- * has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
- */
-const script = String.raw`
-data=$1 text=$2
-shift 2
-throwaway_begin
-throwaway_ids=$(ids_of "$data")
-throwaway_data=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
-throwaway_clean() { rm -rf "$throwaway_data"; }
-chmod 0700 "$throwaway_data"
-unset_settings
-said() { grep -q -E "$1" "$mark.log"; }
-blink() { sleep 0.05 2>/dev/null || sleep 1; }
-tries=0
-while :; do
-  client=$(free_port) && peer=$(free_port) || exit 85
-  filled() { printf '%s\n' "$1" | sed "s|@DIR@|$throwaway_data|g; s/@CLIENT@/$client/g; s/@PEER@/$peer/g"; }
-  filled "$text" >"$throwaway_data/etcd.yaml"
-  [ "$(id -u)" -ne 0 ] || chown -R "$throwaway_ids" "$throwaway_data"
-  (
-    n=$#
-    while [ "$n" -gt 0 ]; do
-      word=$1 n=$((n - 1))
-      shift
-      case $word in *@*) word=$(filled "$word") ;; esac
-      set -- "$@" "$word"
-    done
-    as_owner "$throwaway_ids" "$@"
-  ) </dev/null >"$mark.log" 2>&1 &
-  throwaway_register "$!"
-  while ! gone && ! said 'ready to serve client requests'; do blink; done
-  waited=0
-  while ! gone && ! said 'serving (insecure )?client (traffic|requests)' && [ "$waited" -lt 20 ]; do blink; waited=$((waited + 1)); done
-  # It has no data to save.
-  gone || { kill -KILL "$throwaway_pid"; wait "$throwaway_pid" 2>/dev/null; exit 0; }
-  tries=$((tries + 1))
-  if said 'address already in use' && [ "$tries" -lt 5 ]; then throwaway_pid=; rm -rf "$throwaway_data/data"; continue; fi
-  # Leaves out the usage text that etcd prints after an error about a flag.
-  grep -v -e '"level":"info"' -e '"level":"debug"' -e '^[[:space:]]' -e '^$' -e ':$' "$mark.log" | tail -n 6 | cut -c 1-600 >&2
-  exit 85
-done
-`
+const script = shellScript('etcd/reconfigure/try.sh')

@@ -9,7 +9,6 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
 import { findScratch } from '../../host/files/places.ts'
 import { readOwner } from '../host/owner.ts'
-import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -21,6 +20,7 @@ import { memberData, roomForCopy, survivorStopped } from './survivor-preconditio
 import { runThrowaway } from './throwaway.ts'
 import { throwawayFacts } from './throwaway-answers.ts'
 import { throwawayReport } from './throwaway-script.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster whose data it is'),
@@ -168,22 +168,7 @@ async function stoppedMember({ cluster: clusterName, host: on }: Input, context:
   return { host, layout, name, data, log, login: await readLogin(cluster) }
 }
 
-/**
- * Shell function that copies the data of a directory. Arguments: data directory, target, and the directory of a separate
- * log, which the copy gets in its usual place. It follows links, or etcd would write through them to the original.
- */
-export const copyFunction = String.raw`${entryFunctions}
-copy_data() {
-  mkdir -p "$2" || return 1
-  for entry in "$1"/* "$1"/.*; do
-    ! is_data "$entry" || [ "$entry" = "$3" ] || cp -RLp "$entry" "$2/" || return 1
-  done
-}
-copy_directory() {
-  rm -rf "$2" && copy_data "$1" "$2" "$3" || fail "$1 could not be copied to $2"
-  [ -z "$3" ] || { rm -rf "$2/member/wal" && copy_data "$3" "$2/member/wal"; } || fail "$3 could not be copied to $2"
-}
-`
+export const copyFunction = shellScript('etcd/restore/copy-function.sh')
 
 /** Arguments: data directory, target of the copy, member's name, snapshot, directory of a separate log. */
 const tryScript = String.raw`
@@ -204,30 +189,4 @@ verify_snapshot "$snapshot.unverified"
 mv "$snapshot.unverified" "$snapshot" || exit 1
 `
 
-/**
- * Arguments: data directory, path for the copy, member's name, member's ID, peer URL, client URL, owner or "", directory
- * of a separate log. The copy gets its final name once it is complete, so a retry never replaces it with changed data.
- */
-const forceScript = String.raw`
-${throwawayReport}
-${copyFunction}
-data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 owner=$7 log=$8
-throwaway_clean() { rm -rf "$kept.part"; }
-throwaway_begin
-if [ ! -d "$kept" ]; then
-  copy_directory "$data" "$kept.part" "$log"
-  mv "$kept.part" "$kept" || exit 1
-fi
-give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; } || fail "$data could not be given to $owner"
-throwaway_start "$data" "$name" --force-new-cluster ${'$'}{log:+--wal-dir="$log"}
-throwaway_report
-echo mended
-# The alarm would keep the member unhealthy, and no other could join. A database that is still too full raises it again.
-if ctl alarm list | grep -q NOSPACE; then
-  ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2 || fail 'the alarm NOSPACE could not be disarmed'
-fi
-ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
-throwaway_report
-throwaway_stop
-[ -z "$log" ] || give "$log" "$throwaway_ids"
-`
+const forceScript = shellScript('etcd/restore/survivor-force.sh')

@@ -3,6 +3,7 @@ import { ownerFunction } from '../../host/files/shell-functions.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { portState } from '../../host/inspect/ports.ts'
 import { stampFunction } from '../../host/ssh/job-script.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** Begins the last line of a script whose etcd has ended. The line before it is the fatal one of etcd's log. */
 export const didNotStart = 'a throw-away etcd did not start with'
@@ -198,19 +199,4 @@ throwaway_stop() {
 }
 `
 
-/**
- * Shell function that prints the report of a throw-away etcd on its data: the lines `state JSON`, `members JSON`,
- * `count N` and `kvhash JSON`, with the output of etcdctl. The count ignores the limit; etcdctl 3.4 has no `--count-only`.
- */
-export const throwawayReport = String.raw`
-throwaway_report() {
-  answer=$(ctl endpoint status -w json) || fail 'the throw-away etcd did not report its status'
-  echo "state $answer"
-  answer=$(ctl member list -w json) || fail 'the throw-away etcd did not list its members'
-  echo "members $answer"
-  answer=$(ctl get '' --from-key --keys-only --limit=1 -w fields) || fail 'the throw-away etcd did not count its keys'
-  echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
-  answer=$(ctl endpoint hashkv -w json) || fail 'the throw-away etcd did not hash its keys'
-  echo "kvhash $answer"
-}
-`
+export const throwawayReport = shellScript('etcd/restore/throwaway-report.sh')

@@ -4,6 +4,7 @@ import { ActionError } from '../../common/failure.ts'
 import { withLocalPrograms } from '../../host/files/local-path.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { type HeldImage, isPinned, storedName, versionOfImage } from './image-name.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 interface Needed {
   readonly host: RemoteHost
@@ -94,56 +95,6 @@ printf '%s\n' "$all" | grep -F -e "$1"
 exit 0
 `
 
-/** The kubelet finds a pinned image only under its digest. One that was imported has only its tag, and gets that name too. */
-const pullScript = String.raw`
-pull() {
-  if with crictl; then crictl pull "$image"
-  elif contained; then
-    if [ -d /etc/containerd/certs.d ]; then images pull --hosts-dir /etc/containerd/certs.d "$stored"
-    else images pull "$stored"; fi
-  elif with podman; then podman pull "$image"
-  else docker pull "$image"; fi
-}
-if contained; then
-  same=$(images ls | awk -v digest="${'$'}{stored##*@}" '$3 == digest { print $1; exit }')
-  [ -z "$same" ] || { images tag "$same" "$stored" >/dev/null && exit 0; }
-fi
-said=$(pull 2>&1 </dev/null) && exit 0
-has || fail "this host has no image $image, and cannot pull it: $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300). Load it there, for example with: ctr --namespace k8s.io images import FILE"
-`
+const pullScript = shellScript('etcd/upgrade/image-pull.sh')
 
-/** Arguments: the directory, and `all` or `some`. */
-const copyScript = String.raw`
-to=$1 half=$1.half
-rm -rf "$half" && mkdir -p "$half" || exit 1
-chmod 0755 "$half"
-take() {
-  for name in etcd etcdctl etcdutl; do
-    for place in usr/local/bin usr/bin bin; do
-      [ -f "$1/$place/$name" ] || continue
-      cp "$1/$place/$name" "$half/$name" && chmod 0755 "$half/$name" || return 1
-      break
-    done
-  done
-  [ -f "$half/etcd" ]
-}
-copied=no
-if contained; then
-  root=$(mktemp -d) || exit 1
-  images mount "$stored" "$root" >/dev/null && take "$root" && copied=yes
-  images unmount --rm "$root" >/dev/null
-  rmdir "$root"
-elif with podman; then
-  root=$(podman image mount "$image") && take "$root" && copied=yes
-  podman image unmount "$image" >/dev/null
-elif with docker; then
-  made=$(docker create "$image" etcd) && mkdir "$half/root" &&
-    docker cp "$made:/usr/local/bin" - | tar -x -C "$half/root" && mv "$half"/root/bin/etcd* "$half/" && copied=yes
-  docker rm "$made" >/dev/null
-  rm -rf "$half/root"
-fi
-[ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
-if [ "$2" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
-rm -rf "$to"
-mv "$half" "$to" && echo copied
-`
+const copyScript = shellScript('etcd/upgrade/image-copy.sh')

@@ -12,6 +12,7 @@ import { hasRoom } from '../../host/inspect/room.ts'
 import { readEtcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
 import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -132,33 +133,9 @@ export const binaryRestore = defineAction({
   },
 })
 
-/** Shell function that replaces a link. A plain `mv` would move into the linked directory; -T (GNU, busybox) or -h (BSD) prevents that. */
-const replaceFunction = String.raw`
-replace() { mv -fT "$1" "$2" 2>/dev/null || mv -fh "$1" "$2" 2>/dev/null || { [ ! -L "$2" ] && mv -f "$1" "$2"; }; }
-`
+const replaceFunction = shellScript('etcd/upgrade/replace-function.sh')
 
-/**
- * Arguments: binDir, the version's directory, the run's key. Keeps the former link or program under a name with the run's
- * key. A retry does not replace what the first try kept.
- */
-const switchScript = `${replaceFunction}
-bin=$1; version=$2; mark=quorate-$3
-point() {
-  if [ ! -e "$1.$mark" ] && [ ! -L "$1.$mark" ] && { [ -e "$1" ] || [ -L "$1" ]; }; then
-    cp -Pp "$1" "$1.$mark.half" && mv -f "$1.$mark.half" "$1.$mark" || return 1
-  fi
-  rm -f "$1.$mark.new"
-  ln -s "$2" "$1.$mark.new" && replace "$1.$mark.new" "$1"
-}
-if [ -L "$bin" ] || [ ! -e "$bin" ]; then
-  mkdir -p "$(dirname "$bin")" && point "$bin" "$version" || { echo "$bin could not be linked to $version" >&2; exit 1; }
-else
-  for program in etcd etcdctl etcdutl; do
-    [ -e "$version/$program" ] || continue
-    point "$bin/$program" "$version/$program" || { echo "$bin/$program could not be replaced" >&2; exit 1; }
-  done
-fi
-`
+const switchScript = shellScript('etcd/upgrade/switch.sh')
 
 /** Arguments: binDir, the run's key. */
 const restoreScript = `${replaceFunction}

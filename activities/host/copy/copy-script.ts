@@ -1,6 +1,7 @@
 import { blockBytes, incomingMark } from './copy-manifest.ts'
 import type { Operation, BlockRange } from './copy-plan.ts'
 import { stampFunction } from '../ssh/job-script.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /**
  * The shell part of copies, in POSIX sh with tools that Linux, busybox and macOS share.
@@ -114,11 +115,7 @@ rm -f "$1/${incomingMark}" && { sync "$1" 2>/dev/null || sync; }
 shift
 rm -rf "$@"`
 
-/** Shell function that closes the connection of `id`. Its path is relative, because that of a socket must be short. */
-const hangUpFunction = `
-hang_up() {
-  [ ! -S "$id.link" ] || { ssh -F /dev/null -o ControlPath="$id.link" -O exit "$id" >/dev/null 2>&1; rm -f "$id.link"; }
-}`
+const hangUpFunction = shellScript('host/copy/hang-up-function.sh')
 
 /** Closes the connection of the source, and removes the directories that it needed. Arguments: DIR NEEDED… */
 const leave = `${hangUpFunction}

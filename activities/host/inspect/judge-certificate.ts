@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { bareAddress } from '../../../dsl/util/address.ts'
+import { certificateBlocks } from '../../common/pem.ts'
 
 /** A certificate of a member, with the requirements for it. */
 export interface Certified {
@@ -61,7 +62,7 @@ export function expiryOf(pem: string): number | undefined {
 
 /** Returns the readable certificates in a text. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ?? []
+  const blocks = certificateBlocks(pem)
   return blocks.flatMap((block) => {
     try {
       return [new X509Certificate(block)]

@@ -1,26 +1,7 @@
 import type { RemoteHost } from '../ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
-/**
- * A shell function. `not_mounted PATH…` prints a directory at or above one of the paths that the host mounts at its boot,
- * and that is not mounted now. Source: fstab(5), systemd.mount(5), and field 5 in proc_pid_mountinfo(5).
- */
-export const notMountedFunction = String.raw`
-not_mounted() {
-  [ -r /proc/self/mountinfo ] || return 0
-  for unit in /etc/systemd/system/*.wants/*.mount /etc/systemd/system/*.requires/*.mount; do
-    [ ! -r "$unit" ] || sed -n 's/^Where=/unit /p' "$unit"
-  done | cat - /etc/fstab 2>/dev/null | awk -v paths="$*" '
-    NR == FNR { mounted[$5]; next }
-    $1 ~ /^#/ || $4 ~ /(^|,)noauto/ { next }
-    { sub(/\/+$/, "", $2) }
-    $2 ~ /^\// && !($2 in mounted) {
-      for (at = split(paths, all, " "); at > 0; at--) if (index(all[at] "/", $2 "/") == 1) { print $2; exit }
-    }' /proc/self/mountinfo - | while read -r point; do
-    # The table has the path without links.
-    grep -qF " $(readlink -f "$point") " /proc/self/mountinfo && [ "$(readlink -f "$point")" != "$point" ] || echo "$point"
-  done
-}
-`
+export const notMountedFunction = shellScript('host/inspect/not-mounted-function.sh')
 
 /** Returns why the data on a host may be out of sight, with the cure, or "". */
 export async function whyNotMounted(host: RemoteHost, paths: readonly string[]): Promise<string> {

@@ -1,5 +1,6 @@
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export type PortState = 'open' | 'closed' | 'unknown'
 
@@ -19,26 +20,7 @@ export async function probePorts(host: RemoteHost, ports: readonly Port[]): Prom
   return states.map((state) => (state === 'open' || state === 'closed' ? state : 'unknown'))
 }
 
-/**
- * The shell function `port_state ADDRESS PORT` prints `open`, `closed` or `unknown`. It uses the first program that the
- * host has, because POSIX sh cannot open connections. A port that does not answer within 3 s counts as closed.
- */
-export const portState = String.raw`
-bounded() { if command -v timeout >/dev/null 2>&1; then timeout 3 "$@"; else "$@"; fi </dev/null >/dev/null 2>&1; }
-connects() {
-  if command -v bash >/dev/null 2>&1; then bounded bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2"
-  elif command -v nc >/dev/null 2>&1; then bounded nc -z -w 3 "$1" "$2"
-  elif command -v python3 >/dev/null 2>&1; then
-    bounded python3 -c 'import socket, sys; socket.create_connection((sys.argv[1], int(sys.argv[2])), 3)' "$1" "$2"
-  elif command -v perl >/dev/null 2>&1; then
-    bounded perl -MIO::Socket::IP -e 'exit(IO::Socket::IP->new(PeerHost => $ARGV[0], PeerPort => $ARGV[1], Timeout => 3) ? 0 : 1)' "$1" "$2"
-  else return 77; fi
-}
-port_state() {
-  connects "$1" "$2"
-  case $? in 0) echo open ;; 77) echo unknown ;; *) echo closed ;; esac
-}
-`
+export const portState = shellScript('host/inspect/port-state.sh')
 
 const script = `${portState}
 while [ "$#" -gt 0 ]; do port_state "$1" "$2"; shift 2; done

@@ -1,0 +1,32 @@
+#!/bin/sh
+# Arguments: user ("?" for `etcd` if that user exists), data directory, directory of the configuration, binDir, the
+# version's directory or "", the directory of a separate log or "". etcd creates the log directory itself, and needs a
+# writable parent directory for that (source: `Create` in etcd's wal package, 3.4 to 3.7). The last line of the output is
+# the user, or "" if none was chosen.
+
+. ../host/prepare-function.sh
+refuse() { echo "$2" >&2; exit 80; }
+user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6
+root=no; [ "$(id -u)" -ne 0 ] || root=yes
+if [ "$user" = '?' ]; then user=; id etcd >/dev/null 2>&1 && user=etcd; fi
+[ "$root" = yes ] || user=
+if [ -n "$user" ] && ! id "$user" >/dev/null 2>&1; then
+  if command -v useradd >/dev/null 2>&1; then
+    useradd --system --user-group --no-create-home --home-dir "$data" --shell /usr/sbin/nologin "$user" >&2 || exit 1
+  else
+    adduser -S -D -H -h "$data" -s /sbin/nologin "$user" >&2 || exit 1
+  fi
+fi
+mkdir -p "$(dirname "$data")" "$config" || exit 1
+! holds_data "$data" || refuse no-cluster-yet "$data is not empty"
+owner=; [ -z "$user" ] || owner=$user:$(id -gn "$user")
+prepare_directory "$data" "$owner" || exit 1
+[ -z "$logs" ] || logs=$(dirname "$logs")
+if [ -n "$logs" ] && [ ! -d "$logs" ]; then
+  mkdir -p "$logs" || exit 1
+  [ -z "$owner" ] || chown "$owner" "$logs" || exit 1
+fi
+if [ -n "$version" ] && [ ! -e "$bin" ] && [ ! -L "$bin" ]; then
+  mkdir -p "$(dirname "$bin")" && ln -s "$version" "$bin" || exit 1
+fi
+echo "$user"

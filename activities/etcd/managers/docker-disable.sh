@@ -1,0 +1,15 @@
+#!/bin/sh
+# Overwrites the project label of the placeholders. An image that docker compose built would pass on its label, and
+# `docker compose down` would then remove them.
+
+docker update --restart=no "$(actual)" >/dev/null || exit 1
+is_fenced || docker rename "$name" "$fenced" || exit 1
+has "$fenced" || exit 0
+. ./docker-blocks.sh
+if [ -d "$(dirname "$hostname")" ] && [ ! -d "$hostname" ]; then rm -f "$hostname" && mkdir "$hostname" || exit 1; fi
+[ -n "$(field "$fenced" '{{index .Config.Labels "com.docker.compose.project"}}')" ] || exit 0
+for keeper in "$name" "$next"; do
+  has "$keeper" ||
+    docker create --name "$keeper" --label "quorate.fence=$name" --label com.docker.compose.project= --network none \
+      --entrypoint /etcd-is-fenced-here "$(field "$fenced" '{{.Image}}')" >/dev/null || exit 1
+done

@@ -1,0 +1,23 @@
+#!/bin/sh
+
+unit=$1
+dir=/etc/systemd/system/$unit.d
+fence=$dir/90-quorate-fence.conf
+fail() { echo "$1" >&2; exit 91; }
+look() {
+  load= active= sub= restarts=0 job= result= file= type= dropins=
+  seen=$(systemctl show --property=LoadState,ActiveState,SubState,NRestarts,Job,Result,UnitFileState,Type,DropInPaths "$unit") || exit 1
+  while IFS='=' read -r name value; do
+    case $name in
+      LoadState) load=$value ;; ActiveState) active=$value ;; SubState) sub=$value ;; Result) result=$value ;;
+      NRestarts) restarts=$value ;; Job) job=$value ;; UnitFileState) file=$value ;;
+      Type) type=$value ;; DropInPaths) dropins=$value ;;
+    esac
+  done <<SEEN
+$seen
+SEEN
+}
+missing() { fail "systemd has no unit $unit"; }
+fenced() { look; [ -e "$fence" ] || [ "$load" = masked ]; }
+# Most commands that change units make systemd read all of them again.
+reads_fence() { look; case $dropins in *90-quorate-fence.conf*) return 0 ;; *) return 1 ;; esac; }

@@ -1,0 +1,33 @@
+#!/bin/sh
+# With `Type=notify`, systemd knows when etcd serves. Until then the unit is `activating`, which may take long while
+# peers are missing. After 20 s in that state the start counts as successful, and gates check the member's health. With
+# other types, etcd must run for a while.
+# Source: etcd 3.4 to 3.7, `startEtcdOrProxyV2` and `notifySystemd` in etcdmain.
+
+! fenced || fail "etcd is fenced on this host ($fence, or masked)"
+[ "$load" != not-found ] || missing
+# Stop a unit that keeps crashing, so that its old restarts do not count for this start.
+case $active/$sub in activating/auto-restart*) systemctl stop "$unit" || exit 1 ;; esac
+before=$restarts
+[ "$active" = active ] || { before=0; systemctl reset-failed "$unit" 2>/dev/null; }
+steady=0 enough=6 waited=0
+if [ "$type" = notify ]; then
+  timeout 20 systemctl start "$unit" 2>/dev/null
+  enough=1 waited=100
+else
+  systemctl start --no-block "$unit" || exit 1
+fi
+while :; do
+  look
+  [ "$restarts" -le "$before" ] || fail "etcd crashed after the start, and systemd keeps restarting it ($result)"
+  case $active/$sub in
+    activating/auto-restart*) fail "etcd crashed after the start, and systemd keeps restarting it ($result)" ;;
+    active/* | reloading/*) steady=$((steady + 1)) ;;
+    activating/*) steady=0 ;;
+    *) case $job in '' | 0) fail "etcd does not run after the start: $active ($sub), $result" ;; esac ;;
+  esac
+  [ "$steady" -lt "$enough" ] && [ "$waited" -lt 100 ] || break
+  sleep 0.2 2>/dev/null || sleep 1
+  waited=$((waited + 1))
+done
+exit 0

@@ -1,0 +1,35 @@
+#!/bin/sh
+# Arguments: the directory, and `all` or `some`.
+
+to=$1 half=$1.half
+rm -rf "$half" && mkdir -p "$half" || exit 1
+chmod 0755 "$half"
+take() {
+  for name in etcd etcdctl etcdutl; do
+    for place in usr/local/bin usr/bin bin; do
+      [ -f "$1/$place/$name" ] || continue
+      cp "$1/$place/$name" "$half/$name" && chmod 0755 "$half/$name" || return 1
+      break
+    done
+  done
+  [ -f "$half/etcd" ]
+}
+copied=no
+if contained; then
+  root=$(mktemp -d) || exit 1
+  images mount "$stored" "$root" >/dev/null && take "$root" && copied=yes
+  images unmount --rm "$root" >/dev/null
+  rmdir "$root"
+elif with podman; then
+  root=$(podman image mount "$image") && take "$root" && copied=yes
+  podman image unmount "$image" >/dev/null
+elif with docker; then
+  made=$(docker create "$image" etcd) && mkdir "$half/root" &&
+    docker cp "$made:/usr/local/bin" - | tar -x -C "$half/root" && mv "$half"/root/bin/etcd* "$half/" && copied=yes
+  docker rm "$made" >/dev/null
+  rm -rf "$half/root"
+fi
+[ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
+if [ "$2" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
+rm -rf "$to"
+mv "$half" "$to" && echo copied

@@ -1,0 +1,20 @@
+#!/bin/sh
+# Shell functions that start no program.
+#
+#   is_data ENTRY          the entry of a data directory exists, and is neither `lost+found` nor Quorate's own
+#   holds_data DIR         some entry is data
+#   find_kept DIR SUFFIX   sets `kept_dir` to the existing copy with that suffix; fails if there is none
+
+is_data() {
+  case ${1##*/} in . | .. | lost+found | .quorate*) return 1 ;; esac
+  [ -e "$1" ] || [ -L "$1" ]
+}
+holds_data() {
+  for held in "$1"/* "$1"/.*; do ! is_data "$held" || return 0; done
+  return 1
+}
+find_kept() {
+  for kept_dir in "$1/$2" "$1$2"; do [ ! -d "$kept_dir" ] || return 0; done
+  kept_dir=
+  return 1
+}

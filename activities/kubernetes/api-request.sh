@@ -1,0 +1,36 @@
+#!/bin/sh
+# Shell functions for the API server on this host, which is asked by the name `kubernetes`: its certificate always has that.
+#
+#   ask PATH [FLAG…]        sends a GET request and prints the answer
+#   become_administrator    makes `ask` use the first login that may list nodes, or fails
+#
+# At first `ask` uses the certificate with which the API server logs in to kubelets. Each control plane has it, and it may ask
+# /readyz. Only older versions of kubeadm make it an administrator. admin.conf is one through a role binding, and
+# super-admin.conf, which only the first control plane has, without one. Their keys reach curl through pipes.
+# Source: kubernetes 1.36, `KubeadmCertKubeletClient` in cmd/kubeadm/app/phases/certs/certlist.go, `getKubeConfigSpecsBase`
+# in cmd/kubeadm/app/phases/kubeconfig/kubeconfig.go, and `GetAPIServerAltNames` in
+# cmd/kubeadm/app/util/pkiutil/pki_helpers.go.
+
+kubeconfig=
+flag() { sed -n "s/^.*--$1=//p" "$api_manifest" | head -n 1 | tr -d "\"', \r"; }
+embedded() { sed -n "s/^ *client-$1-data: *//p" "$kubeconfig" | head -n 1 | tr -d "\"' \r" | base64 -d; }
+request() {
+  curl --silent --show-error --noproxy '*' --max-time 10 --resolve "kubernetes:$port:$address" \
+    --cacert "$(flag client-ca-file)" "$@" "https://kubernetes:$port$path"
+}
+ask() {
+  api_manifest=$(starting kube-apiserver "$folder" | head -n 1)
+  path=$1 port=$(flag secure-port) address=$(flag advertise-address)
+  shift
+  port=${port:-6443}
+  case $address in *:*) address="[$address]" ;; '') address=127.0.0.1 ;; esac
+  if [ -z "$kubeconfig" ]; then request --cert "$(flag kubelet-client-certificate)" --key "$(flag kubelet-client-key)" "$@"
+  else embedded certificate | { embedded key | request --cert /dev/fd/3 --key /dev/stdin "$@"; } 3<&0; fi
+}
+become_administrator() {
+  for kubeconfig in "$(dirname "$folder")/super-admin.conf" "$(dirname "$folder")/admin.conf" ''; do
+    [ -z "$kubeconfig" ] || [ -r "$kubeconfig" ] || continue
+    said=$(ask '/api/v1/nodes?limit=1' --fail --output /dev/null 2>&1) && return
+  done
+  fail "neither super-admin.conf nor admin.conf in $(dirname "$folder") lets the run list the nodes ($said)"
+}

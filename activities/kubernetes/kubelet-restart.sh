@@ -1,0 +1,13 @@
+#!/bin/sh
+
+former=$(named kubelet)
+restart_kubelet ||
+  fail 'the kubelet could not be restarted. See its log: journalctl --unit kubelet'
+pid= waited=0
+while [ -z "$pid" ] || [ "$pid" = "$former" ]; do
+  [ "$waited" -lt 300 ] || fail 'the kubelet did not start again within 60 s. See its log: journalctl --unit kubelet'
+  waited=$((waited + 1))
+  nap
+  pid=$(named kubelet)
+done
+exit 0
