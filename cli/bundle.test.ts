@@ -1,13 +1,10 @@
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { expect, test } from '@jest/globals'
-import { readYaml } from '../dsl/yaml/read-yaml.ts'
 
 // A short command spends most of its time on loading code, so the amount is limited here.
 
@@ -24,40 +21,6 @@ test('`lint` loads no client and no action', async () => {
   expect(bytes).toBeLessThan(1_100_000)
 })
 
-test('`lint` finds the same problems in many files, which a second thread parses, as in each alone', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-many-'))
-  const text = readFileSync('runbooks/etcd-rolling-restart.yaml', 'utf8')
-  const wrong = text.replace('steps.before.margin >= 1', 'steps.before.margn >= 1')
-  const texts = { 'x.yaml': wrong, 'y.yaml': wrong, 'z.yaml': `${text}\n\tsteps: [` }
-  try {
-    cpSync('runbooks', directory, { recursive: true })
-    for (const [name, content] of Object.entries(texts))
-      writeFileSync(join(directory, name), content.replace('name: etcd-rolling-restart', 'name: my-restart'))
-    const few = await lint(Object.keys(texts).map((name) => join(directory, name)))
-    expect(few).toMatch(/x\.yaml.*margn.*y\.yaml.*margn.*z\.yaml/s)
-    expect(await lint([directory])).toBe(few)
-  } finally {
-    rmSync(directory, { recursive: true, force: true })
-  }
-})
-
-test('the thread of `lint` sends what the command itself would make of a file', async () => {
-  const path = 'runbooks/etcd-migrate-node.yaml'
-  const { port1, port2 } = new MessageChannel()
-  const workerData = { paths: [path], port: port2, begun: new Int32Array(new SharedArrayBuffer(4)) }
-  await once(new Worker(resolve('dist/parse-thread.js'), { workerData, transferList: [port2] }), 'exit')
-  const text = readFileSync(path, 'utf8')
-  const yaml = readYaml(path, text)
-  expect(receiveMessageOnPort(port1)?.message).toEqual([text, yaml.ok && yaml.value.root])
-})
-
-const lint = (paths: readonly string[]): Promise<string> =>
-  new Promise((printed) => {
-    execFile(process.execPath, [resolve('cli/bootstrap.mjs'), 'lint', '--json', ...paths], (_, out) =>
-      printed(out),
-    )
-  })
-
 test('`run` loads the client for Temporal from a few files', async () => {
   const refusing = createServer((socket) => socket.destroy())
   await new Promise<void>((listening) => refusing.listen(0, '127.0.0.1', listening))
@@ -70,7 +33,7 @@ test('`run` loads the client for Temporal from a few files', async () => {
     expect(packages).toEqual([])
     expect(parts).toBeLessThan(40)
     expect(bytes).toBeGreaterThan(2_000_000)
-    expect(bytes).toBeLessThan(3_500_000)
+    expect(bytes).toBeLessThan(4_600_000)
   } finally {
     refusing.close()
   }

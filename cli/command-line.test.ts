@@ -220,10 +220,12 @@ describe('a command loads no more than it needs', () => {
     return { stdout, files, modules, packages: [...new Set(packages)].toSorted() }
   }
 
+  const forWidths = ['get-east-asian-width', 'string-width']
+
   test('help: the commands alone', () => {
     const { stdout, files, modules, packages } = loadedBy('--help')
     expect(stdout).toContain('quorate COMMAND')
-    expect(packages).toEqual(['get-east-asian-width'])
+    expect(packages).toEqual(forWidths)
     expect(modules).toContain('dist/cli/commands/lint.js')
     expect(files.length).toBeLessThan(35)
   })
@@ -231,10 +233,11 @@ describe('a command loads no more than it needs', () => {
   test('lint: what reads files, and nothing that acts on hosts', () => {
     const { stdout, files, modules, packages } = loadedBy('lint', 'runbooks/etcd-backup.yaml')
     expect(stdout).toContain('is valid')
-    expect(packages).toEqual(['@marcbachmann/cel-js', 'get-east-asian-width', 'yaml', 'zod'])
+    expect(packages).toEqual(['@marcbachmann/cel-js', ...forWidths, 'yaml', 'zod'])
     expect(files.filter((file) => file.includes('node_modules'))).toEqual([])
-    expect(modules.filter((path) => path.startsWith('dist/activities/')).toSorted()).toEqual([
+    expect([...new Set(modules)].filter((path) => path.startsWith('dist/activities/')).toSorted()).toEqual([
       'dist/activities/common/failure.js',
+      'dist/activities/common/package-root.js',
       'dist/activities/common/text-file.js',
     ])
     expect(files.length).toBeLessThan(60)

@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url'
  */
 export function prune(root, now = false) {
   const dist = join(root, 'dist')
-  const rooms = readdirSync(dist).filter((room) => existsSync(join(root, room)))
-  const orphans = rooms.flatMap((room) =>
-    readdirSync(join(dist, room), { recursive: true })
-      .map((path) => join(room, path))
+  const directories = readdirSync(dist).filter((directory) => existsSync(join(root, directory)))
+  const orphans = directories.flatMap((directory) =>
+    readdirSync(join(dist, directory), { recursive: true })
+      .map((path) => join(directory, path))
       .filter((path) => /\.(js|js\.map|d\.ts)$/.test(path))
       .filter((path) => !existsSync(join(root, path.replace(/\.(js|js\.map|d\.ts)$/, '.ts')))),
   )

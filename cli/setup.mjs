@@ -60,7 +60,7 @@ export function needsBuild(root) {
 }
 
 const STAMP = '.quorate-stamp'
-const ROOMS = [
+const SOURCES = [
   'dsl',
   'workflows',
   'runbook-tests',
@@ -85,7 +85,7 @@ function newestSource(root) {
   const configs = readdirSync(root).filter((name) => /^(tsconfig.*|package)\.json$/.test(name))
   const files = [
     ...configs.map((name) => join(root, name)),
-    ...ROOMS.flatMap((room) => sources(join(root, room))),
+    ...SOURCES.flatMap((directory) => sources(join(root, directory))),
   ]
   return files.reduce((newest, file) => Math.max(newest, statSync(file).mtimeMs), 0)
 }

@@ -5,6 +5,7 @@ import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan
 import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
 import { Rejected } from './errors.ts'
 import { newRunId } from './run-id.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 export interface PlanOptions {
   readonly runbook: string
@@ -31,6 +32,7 @@ export async function planRun(
       taskQueue,
       workflowId: newRunId(`plan-${runbook}`, cluster),
       args: [request],
+      workflowTaskTimeout,
       memo: { ...memo },
       staticSummary: `plan of ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}`,
       workflowExecutionTimeout: '15m',

@@ -5,6 +5,7 @@ import { type TemporalConnection, requireWorker, taskQueue } from './connection.
 import { Rejected } from './errors.ts'
 import { stateWords } from './phase-words.ts'
 import { summarizeRun } from './run.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 /** The times at which runs start. At least one field is set. */
 export interface ScheduleTimes {
@@ -60,6 +61,7 @@ export async function createSchedule(
         workflowId: name,
         taskQueue,
         args: [inputs],
+        workflowTaskTimeout,
         memo: { ...memo },
       },
       policies: { overlap: ScheduleOverlapPolicy.SKIP, catchupWindow: catchUpMs },

@@ -1,6 +1,7 @@
 import type { FleetRequest, RunMemo } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
 import { newRunId } from './run-id.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 /** Starts a fleet and returns its ID. People watch, pause and cancel it like a run. Throws `Unreachable`. */
 export async function startFleet(
@@ -15,6 +16,7 @@ export async function startFleet(
       taskQueue,
       workflowId: newRunId(`${runbook}-fleet`, undefined),
       args: [request],
+      workflowTaskTimeout,
       memo: { ...memo },
       staticSummary: `${runbook} on ${[clusters].flat().join(', ')}`,
     }),

@@ -3,6 +3,7 @@ import type { Json } from '../dsl/program/program.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
 import { newRunId, runIdOf } from './run-id.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 export interface StartRequest {
   readonly runbook: string
@@ -41,6 +42,7 @@ export async function startRun(connection: TemporalConnection, request: StartReq
         workflowId,
         workflowIdReusePolicy: 'REJECT_DUPLICATE',
         args: [inputs],
+        workflowTaskTimeout,
         memo: { ...memo },
         staticSummary: cluster === undefined ? runbook : `${runbook} on ${cluster}`,
       }),

@@ -3,20 +3,20 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { breaches, circles, floors, rules, sourceFiles, upwards } from './support/import-rules.ts'
+import { breaches, circles, layers, rules, sourceFiles, upwards } from './support/import-rules.ts'
 
 const root = resolve(__dirname, '..')
 
-test('every import is permitted by the rules for the rooms', () => {
+test('every import is permitted by the rules for the directories', () => {
   expect(breaches(root)).toEqual([])
 })
 
-test('no directory of a room imports from one above it', () => {
+test('no layer imports from one above it', () => {
   expect(upwards(root)).toEqual([])
 })
 
 test('the engine, hosts and custom actions are below all that knows etcd or Kubernetes', () => {
-  const { activities = [] } = floors
+  const { activities = [] } = layers
   const first = activities.findIndex((directory) => /^(etcd|kubernetes)/.test(directory))
   expect(activities.slice(first).filter((directory) => !/^(etcd|kubernetes|\.$)/.test(directory))).toEqual([])
 })
@@ -25,26 +25,30 @@ test('there are no import cycles', () => {
   expect(circles(root)).toEqual([])
 })
 
-test('all rooms and directories in the rules contain code', () => {
-  expect(Object.keys(rules).filter((room) => sourceFiles(join(root, room)).length === 0)).toEqual([])
-  const inside = Object.entries(floors).flatMap(([top, rooms]) => rooms.map((room) => join(top, room)))
-  expect(inside.filter((room) => sourceFiles(join(root, room)).length === 0)).toEqual([])
+test('all directories in the rules contain code', () => {
+  expect(Object.keys(rules).filter((directory) => sourceFiles(join(root, directory)).length === 0)).toEqual(
+    [],
+  )
+  const inside = Object.entries(layers).flatMap(([top, directories]) =>
+    directories.map((directory) => join(top, directory)),
+  )
+  expect(inside.filter((directory) => sourceFiles(join(root, directory)).length === 0)).toEqual([])
 })
 
 describe('the check finds', () => {
   let planted: string
   beforeAll(() => {
-    planted = mkdtempSync(join(tmpdir(), 'quorate-rooms-'))
-    for (const room of Object.keys(rules)) mkdirSync(join(planted, room))
+    planted = mkdtempSync(join(tmpdir(), 'quorate-directories-'))
+    for (const directory of Object.keys(rules)) mkdirSync(join(planted, directory))
   })
   afterAll(() => rmSync(planted, { recursive: true }))
 
   test.each([
-    ['a value from another room', 'workflows/a.ts', `import { run } from '../activities/b.ts'`],
-    ['a type from another room', 'workflows/a.ts', `import type { Run } from '../activities/b.ts'`],
+    ['a value from another directory', 'workflows/a.ts', `import { run } from '../activities/b.ts'`],
+    ['a type from another directory', 'workflows/a.ts', `import type { Run } from '../activities/b.ts'`],
     ['a module of Node in `dsl`', 'dsl/a.ts', `import { readFileSync } from 'node:fs'`],
     ['a dynamic import', 'dsl/a.ts', `export const late = () => import('../cli/main.ts')`],
-    ['a re-export from another room', 'lab/a.ts', `export { connect } from '../client/connect.ts'`],
+    ['a re-export from another directory', 'lab/a.ts', `export { connect } from '../client/connect.ts'`],
     [
       'a value where only types are permitted',
       'activities/a.ts',

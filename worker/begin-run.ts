@@ -10,6 +10,7 @@ import { isUnnamed } from '../dsl/policy/person.ts'
 import { needsName, unanswerable } from '../dsl/policy/policy-fits.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../workflows/contract/run-api.ts'
 import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../workflows/contract/notices.ts'
@@ -93,6 +94,8 @@ async function withContext(
     attributes: await attributes(),
     heartbeatTimeoutMs,
     evidence: true,
+    inTurns: true,
+    taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(options),
     ui,
     ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),

@@ -169,9 +169,9 @@ describe('the activities of a worker', () => {
     expect(result.outputs).toEqual({ tries: 2 })
   })
 
-  test('a task of a workflow may take as long as a busy machine needs', async () => {
+  test('a task of a workflow may take as long as the server allows', async () => {
     const worker = await workerOf('time')
-    expect(worker.options.isolateExecutionTimeoutMs).toBe(600_000)
+    expect(worker.options.isolateExecutionTimeoutMs).toBe(30_000)
     const running = worker.run()
     worker.shutdown()
     await running

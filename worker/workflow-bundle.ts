@@ -22,7 +22,7 @@ function isFresh(file: string): boolean {
   // https://github.com/npm/pacote/blob/main/lib/fetcher.js.
   if (!existsSync(join(packageRoot(), 'tsconfig.json'))) return true
   const writtenMs = statSync(file).mtimeMs
-  return ['workflows', 'dsl'].every((room) => newest(join(dirname(file), room)) <= writtenMs)
+  return ['workflows', 'dsl'].every((directory) => newest(join(dirname(file), directory)) <= writtenMs)
 }
 
 const newest = (directory: string): number =>

@@ -303,6 +303,28 @@ export const stories: readonly Story[] = [
       return handle.workflowId
     },
   },
+  ...['in-turns', 'without-turns'].map((story): Story => ({
+    name: story,
+    async play(world, name) {
+      // A replay notices another order only between different actions.
+      const branch = (id: string, first: string, second: string) => group(id, [uses('x', first), uses('y', second)])
+      const branches = [branch('a', 'do', 'look'), branch('b', 'cross', 'do.more'), branch('c', 'look', 'undo'), wait('w', 20)]
+      world.offer(program(name, [parallel('p', branches)], { cluster }), { cluster: name }, story === 'in-turns' ? {} : { inTurns: undefined as never })
+      const failures = new Set(['p/a/x', 'p/b/x'])
+      for (const action of ['do', 'cross'])
+        world.on(action, ({ step }) => {
+          if (failures.delete(step)) throw failing('ActionError', `no ${step}`)
+          return {}
+        })
+      const handle = await world.start(name, { id: name })
+      for (let asked = 1; asked <= 2; asked++) {
+        await untilStatus(handle, 'a failure', ({ view }) => view.waiting?.ask === asked)
+        await handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
+      }
+      await handle.result()
+      return handle.workflowId
+    },
+  })),
   {
     name: 'by-hand',
     async play(world, name) {

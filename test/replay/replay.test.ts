@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { beforeAll, describe, expect, jest, test } from '@jest/globals'
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -56,30 +56,49 @@ describe('a run that must continue in a new execution after each step', () => {
   })
 })
 
-const inCampaignAlone = inCampaign ? describe : () => undefined
-inCampaignAlone('the check fails', () => {
-  let planted: string
-  let bundle: WorkflowBundle
-  beforeAll(async () => {
-    planted = mkdtempSync(join(tmpdir(), 'quorate-replay-'))
+type Change = readonly [file: string, from: string, to: string]
+
+/** Bundles the workflows with changes in their code. */
+async function bundleWith(...changes: readonly Change[]): Promise<WorkflowBundle> {
+  const planted = mkdtempSync(join(tmpdir(), 'quorate-replay-'))
+  try {
     for (const entry of ['dsl', 'workflows', 'package.json']) cpSync(join(root, entry), join(planted, entry), { recursive: true })
     symlinkSync(join(root, 'node_modules'), join(planted, 'node_modules'))
-    plant('run/temporal-ports.ts', ['this.#calls++\n', 'this.#calls++\n    await sleep(1)\n'])
-    plant('plan/plan-ports.ts', ['scheduleActivity }', 'scheduleActivity, sleep }'], ['async read(call) {\n', 'async read(call) {\n      await sleep(1)\n'])
-    const workflowsPath = join(planted, 'workflows/index.ts')
-    bundle = await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') })
-  })
-  afterAll(() => rmSync(planted, { recursive: true }))
-
-  function plant(name: string, ...changes: readonly (readonly [from: string, to: string])[]): void {
-    const file = join(planted, 'workflows', name)
-    let text = readFileSync(file, 'utf8')
-    for (const [from, to] of changes) {
+    for (const [name, from, to] of changes) {
+      const file = join(planted, 'workflows', name)
+      const text = readFileSync(file, 'utf8')
       expect(text).toContain(from)
-      text = text.replace(from, to)
+      writeFileSync(file, text.replace(from, to))
     }
-    writeFileSync(file, text)
+    const workflowInterceptorModules = [join(planted, 'workflows/decisions/sender.ts')]
+    return await bundleWorkflowCode({ workflowsPath: join(planted, 'workflows/index.ts'), workflowInterceptorModules, logger: new DefaultLogger('ERROR') })
+  } finally {
+    rmSync(planted, { recursive: true })
   }
+}
+
+test('more promises between steps break only runs whose branches do not take turns', async () => {
+  // The first branch becomes the slowest.
+  const delay = `for (let n = context.path.charCodeAt(2); n < 100; n += 0.02) await 0\n`
+  const bundle = await bundleWith(
+    ['interpreter/walker.ts', 'let startedMs = ports.now()\n', `let startedMs = ports.now()\n${delay}`],
+    ['interpreter/walker.ts', 'this.#setOutput(step, context, output)\n      const', `${delay}this.#setOutput(step, context, output)\nconst`],
+  )
+  const replayed = (story: string) => Promise.all(histories.filter(({ file }) => file === `${story}.json`).map((one) => replay(bundle, one)))
+  await expect(replayed('in-turns')).resolves.toHaveLength(1)
+  await expect(replayed('without-turns')).rejects.toThrow(/[Nn]ondeterminism/)
+}, 180_000)
+
+const inCampaignAlone = inCampaign ? describe : () => undefined
+inCampaignAlone('the check fails', () => {
+  let bundle: WorkflowBundle
+  beforeAll(async () => {
+    bundle = await bundleWith(
+      ['run/temporal-ports.ts', 'this.#calls++\n', 'this.#calls++\n    await sleep(1)\n'],
+      ['plan/plan-ports.ts', 'scheduleActivity }', 'scheduleActivity, sleep }'],
+      ['plan/plan-ports.ts', 'async read(call) {\n', 'async read(call) {\n      await sleep(1)\n'],
+    )
+  })
 
   test.each(stories)('for $name if each action has a new timer before it', async ({ name }) => {
     const recorded = histories.find(({ file }) => file === `${name}.json`)

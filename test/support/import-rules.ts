@@ -1,23 +1,26 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 
-/** The permitted imports of a room. A room is a top-level directory, see docs/design.md. */
-export interface RoomRule {
-  /** The rooms from which it may import everything. */
-  readonly rooms: readonly string[]
+/** The permitted imports of a top-level directory. See docs/design.md. */
+export interface ImportRule {
+  /** The directories from which it may import everything. */
+  readonly directories: readonly string[]
   /** The files from which it may import types. */
   readonly typesOf?: readonly string[]
   /** The packages that it may use. If missing, all are permitted. */
   readonly packages?: readonly string[]
 }
 
-export const rules: Readonly<Record<string, RoomRule>> = {
-  dsl: { rooms: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js'] },
-  workflows: { rooms: ['dsl'], packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves'] },
+export const rules: Readonly<Record<string, ImportRule>> = {
+  dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js'] },
+  workflows: {
+    directories: ['dsl'],
+    packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves'],
+  },
   // It runs runbooks without a cluster.
-  'runbook-tests': { rooms: ['dsl', 'workflows'], packages: ['diff', 'zod'] },
+  'runbook-tests': { directories: ['dsl', 'workflows'], packages: ['diff', 'zod'] },
   activities: {
-    rooms: ['dsl'],
+    directories: ['dsl'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/plan.ts',
@@ -27,7 +30,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
   },
   // The record knows runs only by their events and histories.
   audit: {
-    rooms: ['dsl', 'client'],
+    directories: ['dsl', 'client'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -35,9 +38,9 @@ export const rules: Readonly<Record<string, RoomRule>> = {
       'workflows/contract/plan.ts',
     ],
   },
-  worker: { rooms: ['activities', 'audit', 'dsl', 'workflows'] },
+  worker: { directories: ['activities', 'audit', 'dsl', 'workflows'] },
   client: {
-    rooms: ['dsl'],
+    directories: ['dsl'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -47,7 +50,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
   },
   // The gateway reaches runs through the client, as the command line does.
   chatops: {
-    rooms: ['client', 'dsl'],
+    directories: ['client', 'dsl'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -57,7 +60,7 @@ export const rules: Readonly<Record<string, RoomRule>> = {
     ],
   },
   cli: {
-    rooms: ['client', 'chatops', 'dsl', 'lab', 'worker', 'activities', 'audit', 'runbook-tests'],
+    directories: ['client', 'chatops', 'dsl', 'lab', 'worker', 'activities', 'audit', 'runbook-tests'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -66,11 +69,11 @@ export const rules: Readonly<Record<string, RoomRule>> = {
     ],
   },
   // The lab writes an inventory.
-  lab: { rooms: [], typesOf: ['dsl/inventory/inventory.ts'] },
+  lab: { directories: [], typesOf: ['dsl/inventory/inventory.ts'] },
 }
 
-/** The directories in a room, from the bottom up. A file may import from its own directory and from those before it. */
-export const floors: Readonly<Record<string, readonly string[]>> = {
+/** The layers of a top-level directory, from the bottom up. A file may import from its own directory and from those before it. */
+export const layers: Readonly<Record<string, readonly string[]>> = {
   dsl: ['util', 'program', 'yaml', 'expression', 'inventory', 'policy', 'compile', 'pages'],
   workflows: ['contract', 'decisions', 'interpreter', 'run', 'fleet', 'plan', 'catalogue', '.'],
   activities: [
@@ -121,41 +124,43 @@ interface Import {
 
 /** Returns a sentence for each import below `root` that `rules` do not permit. */
 export function breaches(root: string): string[] {
-  return Object.keys(rules).flatMap((room) =>
-    sourceFiles(join(root, room)).flatMap((file) =>
-      importsOf(file).flatMap((entry) => breach(root, room, file, entry)),
+  return Object.keys(rules).flatMap((directory) =>
+    sourceFiles(join(root, directory)).flatMap((file) =>
+      importsOf(file).flatMap((entry) => breach(root, directory, file, entry)),
     ),
   )
 }
 
-function breach(root: string, room: string, file: string, { from, typeOnly }: Import): string[] {
-  const rule = rules[room]
+function breach(root: string, directory: string, file: string, { from, typeOnly }: Import): string[] {
+  const rule = rules[directory]
   if (rule === undefined) return []
   const here = relative(root, file)
   if (!from.startsWith('.')) {
     const allowed =
       rule.packages === undefined ||
       rule.packages.some((name) => from === name || from.startsWith(`${name}/`))
-    return allowed ? [] : [`${here} → ${from}: ${room}/ may use only ${rule.packages?.join(', ')}`]
+    return allowed ? [] : [`${here} → ${from}: ${directory}/ may use only ${rule.packages?.join(', ')}`]
   }
   const target = relative(root, resolve(dirname(file), from))
     .split(sep)
     .join('/')
-  const targetRoom = target.split('/')[0] ?? ''
-  if (targetRoom === room || rule.rooms.includes(targetRoom)) return []
+  const targetDirectory = target.split('/')[0] ?? ''
+  if (targetDirectory === directory || rule.directories.includes(targetDirectory)) return []
   if (typeOnly && rule.typesOf?.includes(target)) return []
-  return [`${here} → ${target}: ${room}/ may import from ${[room, ...rule.rooms].join(', ')} only`]
+  return [
+    `${here} → ${target}: ${directory}/ may import from ${[directory, ...rule.directories].join(', ')} only`,
+  ]
 }
 
-/** Returns a sentence for each import from a directory that is above the importing one in `floors`. */
+/** Returns a sentence for each import from a directory that is above the importing one in `layers`. */
 export function upwards(root: string): string[] {
-  return Object.entries(floors).flatMap(([top, rooms]) =>
+  return Object.entries(layers).flatMap(([top, directories]) =>
     sourceFiles(join(root, top)).flatMap((file) => {
-      const from = floorOf(join(root, top), file)
+      const from = layerOf(join(root, top), file)
       return targetsOf(file)
         .filter((target) => !relative(join(root, top), target).startsWith('..'))
-        .map((target) => ({ target, to: floorOf(join(root, top), target) }))
-        .filter(({ to }) => to !== from && !rooms.slice(0, rooms.indexOf(from)).includes(to))
+        .map((target) => ({ target, to: layerOf(join(root, top), target) }))
+        .filter(({ to }) => to !== from && !directories.slice(0, directories.indexOf(from)).includes(to))
         .map(
           ({ target, to }) =>
             `${relative(root, file)} → ${relative(root, target)}: ${to} is not below ${from}`,
@@ -164,12 +169,12 @@ export function upwards(root: string): string[] {
   )
 }
 
-const floorOf = (top: string, file: string): string =>
+const layerOf = (top: string, file: string): string =>
   relative(top, dirname(file)).split(sep).join('/') || '.'
 
 /** Returns each import cycle. Type imports count too. */
 export function circles(root: string): string[] {
-  const files = Object.keys(rules).flatMap((room) => sourceFiles(join(root, room)))
+  const files = Object.keys(rules).flatMap((directory) => sourceFiles(join(root, directory)))
   const targets = new Map(files.map((file) => [file, targetsOf(file)]))
   const finished = new Set<string>()
   const path: string[] = []

@@ -9,6 +9,8 @@ import type { Expression, Json, Program } from '../../dsl/program/program.ts'
  * and rehearsals with answers from a file. This file holds types only, because activities import it too.
  */
 export interface Ports {
+  /** Settles as `work` does, but only while no other branch runs, and in the order of the calls. */
+  readonly inTurn?: (<Value>(work: () => Promise<Value>) => Promise<Value>) | undefined
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
   /** Sends a notice to people. It never throws. The answer says which channels took the notice. */

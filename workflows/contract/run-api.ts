@@ -266,6 +266,10 @@ export interface LoadedRun {
   readonly evidence?: true
   /** True if an action of the program has preconditions. Missing in runs that are older than `quorate.preflight`. */
   readonly preflight?: true
+  /** True if parallel branches go on in an explicit order. Missing in runs that are older than `Turns`. */
+  readonly inTurns?: true
+  /** The time that workers allow a workflow task. Missing in older runs. */
+  readonly taskTimeoutMs?: number
   /** True if the program may recover a cluster. Missing in runs that are older than `quorate.recovery`. */
   readonly recovers?: true
   /** Missing in runs that are older than notices without a step. */

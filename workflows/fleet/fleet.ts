@@ -27,6 +27,7 @@ import { memoOf } from '../run/run-memo.ts'
 import { RunSession } from '../run/run-session.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { openUpdates } from '../decisions/updates.ts'
+import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 
 type FleetActivities = { readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded> }
 
@@ -127,6 +128,7 @@ async function runOn(
   const child = await startChild(fleet.runbook, {
     workflowId,
     args: [{ ...inputs, cluster }],
+    workflowTaskTimeout,
     memo: { ...memo },
     // The runs go on if the fleet is terminated.
     parentClosePolicy: ParentClosePolicy.ABANDON,

@@ -94,7 +94,8 @@ export class BranchCoordinator {
     if (group.running === 0) return
     // The branch around this group waits for it, so it is not active meanwhile.
     this.#active += group.running - (group.parent ? 1 : 0)
-    await Promise.all(Array.from({ length: group.running }, worker))
+    const start = () => this.#run.ports.inTurn?.(async () => undefined).then(worker) ?? worker()
+    await Promise.all(Array.from({ length: group.running }, start))
     if (group.abandoned) throw group.abandoned.error
   }
 
@@ -238,11 +239,18 @@ export class BranchCoordinator {
 
   #wait(branch: Branch, at: StepAt, question?: string): Promise<void> {
     branch.stack.setHalfDone(this.#halfDone(at))
-    return new Promise((resolve, reject) => {
-      this.#waiting.add({ branch, question, resolve, reject })
-      this.#active--
-      this.#proceed()
-    })
+    return this.#inTurn(
+      () =>
+        new Promise((resolve, reject) => {
+          this.#waiting.add({ branch, question, resolve, reject })
+          this.#active--
+          this.#proceed()
+        }),
+    )
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    return this.#run.ports.inTurn?.(work) ?? work()
   }
 
   #release(waiting: WaitingBranch, thrown?: { readonly error: unknown }): void {

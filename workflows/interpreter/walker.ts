@@ -36,8 +36,8 @@ type Outcome =
 /**
  * Goes through steps in order. A step whose result is known already is not performed again.
  *
- * The order in which parallel branches schedule their activities depends on the number of promises between two steps.
- * So no `async` function may be added or removed on that path: histories of running workflows would not replay.
+ * Runs without `Ports.inTurn` schedule the activities of parallel branches in an order that depends on the number of
+ * promises between two steps. Their histories in `test/replay/` fail if a change on that path alters it.
  */
 export class Walker {
   readonly #run: Run

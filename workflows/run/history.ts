@@ -7,10 +7,18 @@ const longEvents = 8000
 const fullEvents = 40_000
 const fullBytes = 40 * 2 ** 20
 
-/** True if the run should continue as new. */
-export function historyIsLong(): boolean {
-  const { historyLength, continueAsNewSuggested } = workflowInfo()
-  return continueAsNewSuggested || historyLength > (memoOf().continueAfterEvents ?? longEvents)
+/** The server suggests to continue as new from here on (`limit.historyCount.suggestContinueAsNew`). */
+const suggestedEvents = 4096
+
+/**
+ * True if the run should continue as new. A start in the Temporal UI gives tasks less time than `wantedTimeoutMs`. Such a
+ * run continues sooner, while that time is still enough for a replay, and has the wanted time from then on.
+ */
+export function historyIsLong(wantedTimeoutMs = 0): boolean {
+  const { historyLength, continueAsNewSuggested, taskTimeoutMs } = workflowInfo()
+  const most =
+    taskTimeoutMs < wantedTimeoutMs ? (suggestedEvents * taskTimeoutMs) / wantedTimeoutMs : longEvents
+  return continueAsNewSuggested || historyLength > (memoOf().continueAfterEvents ?? most)
 }
 
 /** True if the remaining room is needed for a rollback. */

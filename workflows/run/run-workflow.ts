@@ -3,7 +3,7 @@ import {
   allHandlersFinished,
   CancellationScope,
   condition,
-  continueAsNew,
+  makeContinueAsNewFunc,
   proxyActivities,
   upsertMemo,
   workflowInfo,
@@ -37,6 +37,8 @@ import { besideRecovery } from '../../dsl/inventory/recovery.ts'
 import { nextLines, outputLines } from './output-lines.ts'
 import { RunSession } from './run-session.ts'
 import { TemporalPorts } from './temporal-ports.ts'
+import { Turns } from './turns.ts'
+import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { openUpdates } from '../decisions/updates.ts'
 
 /** The data that one execution of a run passes to the next. */
@@ -197,8 +199,11 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
     program,
     heartbeatTimeoutMs,
     ...(loaded.preflight && { preflight }),
-    canGoOn: (reached) => canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
-    goOn: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
+    ...(loaded.inTurns && { inTurn: new Turns().after }),
+    taskTimeoutMs: loaded.taskTimeoutMs,
+    canContinueAsNew: (reached) =>
+      canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
+    continueAsNew: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
   })
   const { id, runbook } = session.identity
   return interpret(program, { inputs, run: { id, runbook, startedAt } }, ports, state, override)
@@ -220,7 +225,7 @@ async function continueRunAsNew(
   monitor: Monitor | undefined,
 ): Promise<void> {
   const continued = (measured: Availability | undefined) =>
-    continueAsNew<typeof runWorkflow>(input, {
+    makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })(input, {
       ...handedOver(session, carried),
       ...(measured ? { measured } : {}),
     })

@@ -36,15 +36,20 @@ export interface TemporalPortsOptions {
   readonly heartbeatTimeoutMs: number
   /** Missing if no action of the program has preconditions. */
   readonly preflight?: Ports['preflight']
+  /** Missing in runs that are older than `Turns`. */
+  readonly inTurn?: Ports['inTurn']
+  /** The time that the workers allow a workflow task, if they have told it. */
+  readonly taskTimeoutMs?: number | undefined
   /** True if the state is small enough for a new execution. */
-  readonly canGoOn: (state: RunState) => boolean
+  readonly canContinueAsNew: (state: RunState) => boolean
   /** Continues the run as new, which throws. Returns if something came up that this execution has to handle first. */
-  readonly goOn: (state: RunState) => Promise<void>
+  readonly continueAsNew: (state: RunState) => Promise<void>
 }
 
 /** The ports of a run that is a Temporal workflow. */
 export class TemporalPorts implements Ports {
   readonly preflight: Ports['preflight']
+  readonly inTurn: Ports['inTurn']
   readonly #options: TemporalPortsOptions
   /** Counts the calls of this execution. The run continues as new only after one, or it would do so for ever. */
   #calls = 0
@@ -55,17 +60,22 @@ export class TemporalPorts implements Ports {
   constructor(options: TemporalPortsOptions) {
     this.#options = options
     this.preflight = options.preflight
+    this.inTurn = options.inTurn
   }
 
   call(call: ActionCall): Promise<Json> {
     return this.#counted(() => this.#call(call))
   }
 
+  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+    return this.inTurn?.(work) ?? work()
+  }
+
   async #counted<Value>(work: () => Promise<Value>): Promise<Value> {
     this.#calls++
     this.#running++
     try {
-      return await work()
+      return await this.#inTurn(work)
     } finally {
       this.#running--
     }
@@ -120,7 +130,11 @@ export class TemporalPorts implements Ports {
     return Date.now()
   }
 
-  async decide({ approval, failure }: Waiting): Promise<Decision> {
+  decide(waiting: Waiting): Promise<Decision> {
+    return this.#inTurn(() => this.#decide(waiting))
+  }
+
+  async #decide({ approval, failure }: Waiting): Promise<Decision> {
     const { session } = this.#options
     const over = (): boolean => session.decided || session.cancelRequested
     if (approval?.expiresMs === undefined) await condition(over)
@@ -135,23 +149,27 @@ export class TemporalPorts implements Ports {
   }
 
   mustContinueAsNew(): boolean {
-    return this.#calls > 0 && !this.#stays && historyIsLong()
+    return this.#calls > 0 && !this.#stays && historyIsLong(this.#options.taskTimeoutMs)
   }
 
-  async boundary(state: RunState, before: Boundary, beside = false): Promise<void> {
-    const { session, goOn } = this.#options
+  boundary(state: RunState, before: Boundary, beside = false): Promise<void> {
+    return this.#inTurn(() => this.#boundary(state, before, beside))
+  }
+
+  async #boundary(state: RunState, before: Boundary, beside: boolean): Promise<void> {
+    const { session, continueAsNew } = this.#options
     session.state = state
     if (before === 'ending') return
     for (;;) {
       await this.#whilePaused()
       if (session.cancelRequested && before === 'always') return
       if (session.cancelRequested) throw new RunCancelled()
-      this.#stays ||= this.mustContinueAsNew() && !this.#options.canGoOn(state)
+      this.#stays ||= this.mustContinueAsNew() && !this.#options.canContinueAsNew(state)
       if (this.#stays && before === 'step' && !state.rollback && historyIsFull())
         throw new StepFailure('refused', noRoom)
       if (beside || !this.mustContinueAsNew()) return
       await condition(() => allHandlersFinished() && session.settled)
-      if (!session.paused && !session.cancelRequested) await goOn(state)
+      if (!session.paused && !session.cancelRequested) await continueAsNew(state)
     }
   }
 

@@ -132,9 +132,6 @@ export const keysAnswer = z.object({ kvs: z.array(keyValue) })
 
 export const writtenAnswer = z.object({ header }).transform((raw) => ({ revision: raw.header.revision }))
 
-/** Accepts any response. Some members leave out even the header. */
-export const doneAnswer = z.object({})
-
 export type AlarmKind = 'NONE' | 'NOSPACE' | 'CORRUPT' | 'UNKNOWN'
 const alarmKinds: readonly AlarmKind[] = ['NONE', 'NOSPACE', 'CORRUPT']
 

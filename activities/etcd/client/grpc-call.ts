@@ -9,7 +9,7 @@ import {
   status,
 } from '@grpc/grpc-js'
 import { connectionWords, EtcdError } from './errors.ts'
-import { type EtcdMethod, etcdMethods } from './proto.ts'
+import { type EtcdMethod, loadEtcdMethods } from './proto.ts'
 import type { TlsMaterial } from './tls-files.ts'
 import { partsOf } from './way.ts'
 
@@ -54,7 +54,7 @@ interface Call {
   readonly method: string
 }
 
-const methods = etcdMethods()
+let methods: ReadonlyMap<string, EtcdMethod> | undefined
 
 /** Returns the arguments that every kind of call has. */
 function argumentsOf({ method }: Call, request: object, { token }: CallLimits, deadline: number) {
@@ -128,7 +128,7 @@ function etcdError(
 }
 
 function methodNamed(name: string): EtcdMethod {
-  const method = methods.get(name)
+  const method = (methods ??= loadEtcdMethods()).get(name)
   if (!method)
     throw new Error(
       `The etcd interface has no method ${name}. This is a mistake in Quorate: please report it.`,

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
 import { type Channel, longestRepeatedMs, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
+import { typedClients } from './typed-clients.ts'
 import { resolveSecret } from '../../common/redact/secret-value.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
@@ -110,7 +111,11 @@ async function tokenFrom(
   timeoutMs: number,
 ): Promise<string> {
   const through = async (channel: Channel) =>
-    answer.parse(await channel.call('Authenticate', login, { timeoutMs })).token
+    answer.parse(
+      await typedClients((method, request) => channel.call(method, request, { timeoutMs })).auth.authenticate(
+        login,
+      ),
+    ).token
   try {
     return await through(asked)
   } catch (error) {

@@ -1,13 +1,18 @@
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
-import { setAddress } from '../../dsl/inventory/set-address.ts'
-import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { yes } from '../common/answer.ts'
-import { clusterNamed, hostNamed } from '../common/look-up.ts'
-import { layoutOn } from '../etcd/client/look-up.ts'
-import { knownHostName, knownKeys } from '../host/ssh/known-hosts.ts'
-import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
-import { canReplace } from './writable.ts'
+import { setAddress } from '../../../dsl/inventory/set-address.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { yes } from '../../common/answer.ts'
+import { clusterNamed, hostNamed } from '../../common/look-up.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { knownHostName, knownKeys } from '../../host/ssh/known-hosts.ts'
+import {
+  editedInventory,
+  editInventory,
+  editPreconditions,
+  type InventoryEdit,
+} from '../../inventory/edit.ts'
+import { canReplace } from '../../inventory/writable.ts'
 
 interface NewAddress {
   readonly cluster: string
