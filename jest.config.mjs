@@ -12,23 +12,22 @@ const esmOnly = [
   'ansi-regex',
 ]
 
+const product = [
+  'dsl',
+  'workflows',
+  'runbook-tests',
+  'activities',
+  'audit',
+  'worker',
+  'client',
+  'chatops',
+  'cli',
+]
+
 export default {
   testEnvironment: 'node',
   testSequencer: '<rootDir>/test/sequencer.cjs',
-  roots: [
-    'dsl',
-    'workflows',
-    'runbook-tests',
-    'activities',
-    'audit',
-    'worker',
-    'client',
-    'chatops',
-    'cli',
-    'lab',
-    'runbooks',
-    'test',
-  ].map((room) => `<rootDir>/${room}`),
+  roots: [...product, 'lab', 'runbooks', 'test'].map((directory) => `<rootDir>/${directory}`),
   testMatch: ['**/*.test.ts'],
   // The breadth is for `npm run campaign`.
   testPathIgnorePatterns: [
@@ -49,5 +48,10 @@ export default {
   workerIdleMemoryLimit: '150MB',
   // Jest's own 5 s pass while a busy machine compiles what a test imports.
   testTimeout: 120_000,
+  // Only with --coverage.
+  coverageProvider: 'v8',
+  collectCoverageFrom: [`{${product.join(',')}}/**/*.ts`, '!**/*.test.ts'],
+  coverageDirectory: '<rootDir>/coverage',
+  coverageReporters: ['text-summary', 'lcov'],
   transformIgnorePatterns: [`/node_modules/(?!(${esmOnly.join('|')})/)`],
 }

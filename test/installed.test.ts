@@ -43,10 +43,10 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 describe('the npm package', () => {
   const paths = () => packed.files.map(({ path }) => path)
 
-  test('contains no tests, sources or settings of tools, and is small', () => {
-    const needed = /^(package\.json|README\.md|LICENSE|(cli|dist|docs|runbooks)\/.+)$/
+  test('contains no tests, sources, images or settings of tools, and is small', () => {
+    const needed = /^(package\.json|README\.md|LICENSE|(cli|dist|docs|runbooks)\/.+|activities\/.+\.sh)$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
-    expect(paths().filter((path) => /\.ts$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
+    expect(paths().filter((path) => /\.(ts|png)$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
     expect(packed.size).toBeLessThan(5_000_000)
   })
 
