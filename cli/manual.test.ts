@@ -1,11 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
+import { catalogue } from '../activities/catalogue.ts'
+import { compileRunbook } from '../dsl/compile/compile.ts'
 import { whyNotOverride } from '../dsl/policy/guards.ts'
 import { checkInputs } from '../dsl/program/inputs.ts'
 import { readInventory } from '../dsl/inventory/inventory-file.ts'
 import { readPolicy } from '../dsl/policy/policy.ts'
 import type { Program } from '../dsl/program/program.ts'
+import { printProblems } from '../dsl/yaml/print.ts'
 import { readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { readInputs } from './files/read-inputs.ts'
@@ -18,6 +21,7 @@ const generated = new Set(['actions.md', 'audit-events.md', 'errors.md'])
 const pages = [
   'README.md',
   'CONTRIBUTING.md',
+  'SECURITY.md',
   ...readdirSync(join(root, 'docs'))
     .filter((name) => name.endsWith('.md') && !generated.has(name))
     .map((name) => `docs/${name}`),
@@ -133,6 +137,15 @@ describe('what a page links to or names exists', () => {
     expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([])
   })
 
+  test.each(pages)('$name names only source files that exist', ({ text }) => {
+    const paths = [
+      ...text.matchAll(
+        /`((?:activities|chatops|cli|dsl|lab|test|worker|workflows)\/[a-z\d./-]+\.(?:ts|mjs|sh))`/g,
+      ),
+    ]
+    expect(paths.map(([, path = '']) => path).filter((path) => !existsSync(join(root, path)))).toEqual([])
+  })
+
   test('the README leads to every page', () => {
     const readme = pages.find(({ name }) => name === 'README.md')?.text ?? ''
     const others = pages.map(({ name }) => name).filter((name) => name !== 'README.md')
@@ -141,6 +154,27 @@ describe('what a page links to or names exists', () => {
 })
 
 const yaml = pages.flatMap(({ name, text }) => blocks(text, 'yaml').map((block) => ({ name, text: block })))
+
+test('every runbook in it is valid, and the README has one', () => {
+  const runbooks = yaml.filter(({ text }) => /^runbook: /m.test(text))
+  expect(runbooks.map(({ name }) => name)).toContain('README.md')
+  for (const { name, text } of runbooks) {
+    const compiled = compileRunbook({ file: name, text, catalogue })
+    expect(compiled.ok ? '' : printProblems(compiled.problems, new Map([[name, text]]))).toBe('')
+  }
+})
+
+test('every promise names tests that exist', () => {
+  const files = ['activities', 'audit', 'chatops', 'test', 'worker']
+    .flatMap((top) =>
+      readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((path) => join(top, path)),
+    )
+    .filter((path) => path.endsWith('.test.ts'))
+  const page = readFileSync(join(root, 'docs/promises.md'), 'utf8')
+  const patterns = [...page.matchAll(/\| `([^`]+)`/g)].flatMap(([, cell = '']) => cell.split(' '))
+  expect(patterns.length).toBeGreaterThan(30)
+  expect(patterns.filter((pattern) => !files.some((path) => path.includes(pattern)))).toEqual([])
+})
 
 test('every inventory in it is valid', () => {
   const inventories = yaml.filter(({ text }) => text.startsWith('inventory:'))

@@ -149,6 +149,9 @@ withBrowser('the record in a browser', () => {
           expect([name, await accessibilityProblems(page)]).toEqual([name, []])
         await page.evaluate(fold(false))
         await shot(page, `record-${name}-${scheme}-${width}.png`)
+        if (name !== 'run') continue
+        await page.evaluate(`document.getElementById('timeline').scrollIntoView()`)
+        await shot(page, `record-timeline-${scheme}-${width}.png`)
       }
       expect(messages.filter((line) => !line.includes('404'))).toEqual([])
       expect(requests.filter((url) => !url.startsWith(site.url))).toEqual([])

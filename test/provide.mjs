@@ -62,7 +62,7 @@ async function provideKubernetes(say) {
 }
 
 /** Returns the path of Chromium for the tests of pages. */
-async function findBrowser(say) {
+export async function findBrowser(say) {
   const find = () =>
     [process.env.QUORATE_CHROMIUM, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
       .filter(Boolean)
