@@ -44,7 +44,8 @@ describe('the npm package', () => {
   const paths = () => packed.files.map(({ path }) => path)
 
   test('contains no tests, sources, images or settings of tools, and is small', () => {
-    const needed = /^(package\.json|README\.md|LICENSE|(cli|dist|docs|runbooks)\/.+|activities\/.+\.sh)$/
+    const needed =
+      /^(package\.json|README\.md|LICENSE|(cli|dist|docs|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
     expect(paths().filter((path) => /\.(ts|png)$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
     expect(packed.size).toBeLessThan(5_000_000)
