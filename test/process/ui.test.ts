@@ -46,7 +46,9 @@ withBrowser('the Temporal UI as the only client', () => {
       async () => (await world.connection.client.workflow.count(`WorkflowId = '${id}'`)).count > 0,
     )
     await page.goto(world.temporal.uiUrl)
-    await page.getByRole('link', { name: id, exact: true }).first().click()
+    // A click may be lost while the list is still loading.
+    const href = await page.getByRole('link', { name: id, exact: true }).first().getAttribute('href')
+    await page.goto(new URL(href ?? '', page.url()).href)
     await page.getByText('User Metadata').first().waitFor()
   }
 

@@ -38,7 +38,7 @@ const mostChanges = 60
 /** Notes a change, and ends the preview there. */
 export function stopAt(record: ChangeRecord, change: PlannedChange): never {
   record.note(change)
-  throw new Previewed('This would change something, and a plan changes nothing.')
+  throw new Previewed('A plan does not make this change.')
 }
 
 /** Runs only commands marked `reads`. A job is noted and counts as successful, but its output is unknown. */
