@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
-import { snapshotFunctions } from '../activities/etcd/backup/snapshot-script.ts'
+import { shellScript } from '../activities/common/shell-script.ts'
 import { hashesArgv, hashesInput, parseHashes } from '../activities/host/copy/copy-hashes.ts'
 import { blockBytes, type ManifestEntry } from '../activities/host/copy/copy-manifest.ts'
 import { logEnd } from '../activities/etcd/host/data-directories.ts'
@@ -51,7 +51,8 @@ describe.each(hasPython ? ['with', 'without'] : ['without'])('%s Python', (way) 
     const verified = (bytes: Buffer) => {
       writeFileSync(join(root, 'snapshot'), bytes)
       // These bytes are no database, so etcdutl is left out. test/process/backup.test.ts has real snapshots.
-      const own = 'fail() { echo "$1" >&2; exit 85; }; snapshot_status() { echo {}; }'
+      const snapshotFunctions = shellScript('etcd/backup/snapshot-functions.sh')
+      const own = 'snapshot_status() { echo {}; }'
       return run(
         ['sh', '-c', `${snapshotFunctions}${own}; verify_snapshot "$0"`, join(root, 'snapshot')],
         'head',

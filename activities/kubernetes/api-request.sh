@@ -1,8 +1,11 @@
 #!/bin/sh
-# Shell functions for the API server on this host, which is asked by the name `kubernetes`: its certificate always has that.
+# Functions that ask the API server on this host.
 #
 #   ask PATH [FLAG…]        sends a GET request and prints the answer
 #   become_administrator    makes `ask` use the first login that may list nodes, or fails
+#
+# They need component-functions.sh, and read its `folder`. They overwrite `kubeconfig`, `api_manifest`, `path`, `port`,
+# `address` and `said`. They ask by the name `kubernetes`, which the certificate of an API server always has.
 #
 # At first `ask` uses the certificate with which the API server logs in to kubelets. Each control plane has it, and it may ask
 # /readyz. Only older versions of kubeadm make it an administrator. admin.conf is one through a role binding, and
@@ -19,6 +22,7 @@ request() {
     --cacert "$(flag client-ca-file)" "$@" "https://kubernetes:$port$path"
 }
 ask() {
+  # shellcheck disable=SC2154 # component-functions.sh sets `folder`.
   api_manifest=$(starting kube-apiserver "$folder" | head -n 1)
   path=$1 port=$(flag secure-port) address=$(flag advertise-address)
   shift

@@ -1,9 +1,15 @@
 #!/bin/sh
+# Restarts the kubelet, and waits until the new one runs.
+#
+# Argument: that of component-functions.sh.
+# Exit code: 91 if the kubelet does not start.
+
+. ./component-functions.sh
 
 former=$(named kubelet)
 restart_kubelet ||
   fail 'the kubelet could not be restarted. See its log: journalctl --unit kubelet'
-pid= waited=0
+pid='' waited=0
 while [ -z "$pid" ] || [ "$pid" = "$former" ]; do
   [ "$waited" -lt 300 ] || fail 'the kubelet did not start again within 60 s. See its log: journalctl --unit kubelet'
   waited=$((waited + 1))

@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
-import { folderOn, inFolder, isManageable } from './control-plane.ts'
+import { componentArgv } from './component-argv.ts'
+import { folderOn, isManageable } from './control-plane.ts'
 import { shellScript } from '../common/shell-script.ts'
 
 export const kubeletRestart = defineAction({
@@ -26,7 +27,7 @@ export const kubeletRestart = defineAction({
     },
   ],
   run: async (asked, context) => {
-    const argv = inFolder(folderOn(asked, context), restartScript)
+    const argv = componentArgv(folderOn(asked, context), restartScript)
     await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
     return { restarted: true }
   },

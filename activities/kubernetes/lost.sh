@@ -1,16 +1,31 @@
 #!/bin/sh
-# Arguments: data directory, target of the copy, member's name, directory of a separate log, revision, number of keys, keys to
-# leave out, and the flags with which etcdctl reaches the restored cluster. Prints the revision of the data, a line
-# `key created|changed|deleted KEY` for each later change, and their numbers. Kubernetes compacts its history every few
-# minutes, so a deletion shows only as a key that the restored cluster has from before, and the former data has not.
+# Lists the keys that were written after a revision, with a throw-away etcd on a copy of the former data.
+#
+# Arguments, after those of throwaway-functions.sh:
+#   data       the former data directory
+#   copy       the path for the copy, which is removed on exit
+#   name       the name of the member
+#   log        the directory of a separate log, or ""
+#   after      the revision to which the cluster was restored
+#   most       the most keys to print, of the written ones and of the deleted ones
+#   skipped    an extended regular expression for keys to leave out
+#   the rest   the flags with which etcdctl reaches the restored cluster
+# Output: `revision NUMBER` of the former data, `key created|changed|deleted KEY` for each later change, `total NUMBER` of
+# the written keys and `deleted NUMBER`. Also `unlisted WHY` if the restored cluster does not list its keys.
+#
+# Kubernetes compacts its history every few minutes. So a deletion shows only as a key that the restored cluster has from
+# before, and the former data has not.
 
-. ../etcd/restore/copy-function.sh
-copy=$2 after=$5 most=$6 skipped=$7
+. ../etcd/restore/throwaway-functions.sh
+. ../etcd/restore/copy-directory-function.sh
+
+data=$1 copy=$2 name=$3 log=$4 after=$5 most=$6 skipped=$7
+shift 7
+
 throwaway_clean() { rm -rf "$copy"; }
 throwaway_begin
-copy_directory "$1" "$copy" "$4"
-throwaway_start "$copy" "$3" --force-new-cluster
-shift 7
+copy_directory "$data" "$copy" "$log"
+throwaway_start "$copy" "$name" --force-new-cluster
 ctl --command-timeout=10m get '' --from-key --keys-only -w fields >"$copy/keys" || fail 'the keys could not be listed'
 said=$(ETCDCTL_API=3 "$bin/etcdctl" "$@" --command-timeout=10m get '' --from-key --keys-only -w fields 2>&1 >"$copy/restored") ||
   { echo "unlisted exit code $?, $(printf '%s\n' "$said" | tail -n 1 | cut -c 1-300)"; : >"$copy/restored"; }

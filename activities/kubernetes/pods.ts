@@ -2,8 +2,9 @@ import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { ActionError, attempt } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
+import { shellScript } from '../common/shell-script.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
-import { inFolder, manifestFolders } from './control-plane.ts'
+import { manifestFolders } from './control-plane.ts'
 
 export const podOnHost = z.strictObject({
   host: z.string().describe('The host that runs it'),
@@ -30,10 +31,8 @@ export const kubernetesPods = defineAction({
   }),
   example: { cluster: 'demo' },
   run: async ({ cluster: name }, context) => {
-    const folders = [...manifestFolders(clusterNamed(context.inventory, name))]
-    const answers = await Promise.all(
-      folders.map(([host, folder]) => attempt(() => podsOn(context, host, folder))),
-    )
+    const hosts = [...manifestFolders(clusterNamed(context.inventory, name)).keys()]
+    const answers = await Promise.all(hosts.map((host) => attempt(() => podsOn(context, host))))
     const seen = answers.flatMap((answer) => ('value' in answer ? [answer.value] : []))
     const pods = seen.flatMap((host) => host.pods)
     return {
@@ -48,9 +47,8 @@ export const kubernetesPods = defineAction({
 async function podsOn(
   context: ActionContext,
   host: string,
-  folder: string,
 ): Promise<{ readonly node: string; readonly pods: readonly PodOnHost[] }> {
-  const argv = inFolder(folder, podsScript)
+  const argv = ['sh', '-c', podsScript, 'control-plane']
   const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)
     throw new ActionError(`The pods on ${host} could not be listed: ${whyFailed(exited)}.`)
@@ -64,22 +62,4 @@ async function podsOn(
   }
 }
 
-/**
- * Prints the name of the node, then a line `UID_NAMESPACE_NAME` for each pod.
- * The kubelet mounts a file of its own into each container, from a directory with the pod's UID. The UID of a static pod has
- * no hyphens. The directory of the pod's logs has its names, which contain no underscore.
- * Source: kubernetes, `makeMounts` in pkg/kubelet/kubelet_pods.go and in pkg/kubelet/kuberuntime/kuberuntime_container.go,
- * `BuildPodLogsDirectory` in pkg/kubelet/kuberuntime/helpers.go, and `generatePodName` in pkg/kubelet/config/common.go.
- */
-const podsScript = String.raw`
-uname -n | tr '[:upper:]' '[:lower:]'
-cat /proc/[0-9]*/mountinfo 2>/dev/null | cut -d ' ' -f 4 |
-  sed -n -e 's#^.*/pods/\([0-9a-f]*-[0-9a-f-]*\)/containers/[^/]*/[0-9a-f]*$#\1#p' \
-    -e 's#^.*/pods/\([0-9a-f]*-[0-9a-f-]*\)/etc-hosts$#\1#p' | sort -u |
-  while IFS= read -r uid; do
-    directory=$(ls -d /var/log/pods/*_*_"$uid" 2>/dev/null | head -n 1)
-    name=$(basename "$directory" "_$uid")
-    echo "${'$'}{uid}_$name"
-  done
-exit 0
-`
+const podsScript = shellScript('kubernetes/pods.sh')

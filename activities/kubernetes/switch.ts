@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
-import { components, folderOn, inFolder, isManageable } from './control-plane.ts'
+import { componentArgv } from './component-argv.ts'
+import { components, folderOn, isManageable } from './control-plane.ts'
 import { shellScript } from '../common/shell-script.ts'
 
 const shared = {
@@ -63,7 +64,7 @@ async function runOn(
   context: ActionContext,
   script: string,
 ): Promise<void> {
-  const argv = inFolder(folderOn(asked, context), script, asked.components)
+  const argv = componentArgv(folderOn(asked, context), script, asked.components)
   await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
 }
 
@@ -79,17 +80,6 @@ done
 exit 0
 `
 
-const stopScript = shellScript('kubernetes/switch-stop.sh')
+const stopScript = shellScript('kubernetes/stop.sh')
 
-/** Arguments: the components. The manifest gets its place by a rename, because the kubelet would read half a file. */
-const startScript = String.raw`
-for component in "$@"; do
-  starting "$component" "$store" | while IFS= read -r file; do
-    name=$(basename "$file")
-    if [ -f "$folder/$name" ]; then mv -f "$file" "$store/.$name.former" || exit 1; continue; fi
-    half=$folder/.quorate-$name
-    cp -p "$file" "$half" && mv -f "$half" "$folder/$name" && rm -f "$file" || exit 1
-  done || exit 1
-done
-exit 0
-`
+const startScript = shellScript('kubernetes/start.sh')

@@ -2,9 +2,10 @@ import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { ActionError, attempt } from '../common/failure.ts'
 import { hostNamed } from '../common/look-up.ts'
+import { shellScript } from '../common/shell-script.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
-import { apiRequest } from './api-request.ts'
-import { folderOn, inFolder } from './control-plane.ts'
+import { componentArgv } from './component-argv.ts'
+import { folderOn } from './control-plane.ts'
 import { mostPods, podOnHost, type PodOnHost } from './pods.ts'
 
 export const kubernetesUnknownPods = defineAction({
@@ -68,7 +69,7 @@ async function answersOf(
   const { host, pods } = asked
   const exited = await context.host(host).exec({
     reads: true,
-    argv: inFolder(folderOn(asked, context), askScript),
+    argv: componentArgv(folderOn(asked, context), askScript),
     stdin: pods.map(({ namespace, name, uid }) => `${uid} ${namespace} ${name}\n`).join(''),
     privileged: true,
     timeoutMs: 9 * 60_000,
@@ -78,24 +79,4 @@ async function answersOf(
   return exited.stdout.split('\n')
 }
 
-/**
- * Reads lines `UID NAMESPACE NAME`. A pod of the same name may be another one, so the answer must contain the UID. As a table,
- * an answer is short. A node's name is its first cell, and its address the sixth.
- * Source: Kubernetes documentation, "Kubernetes API Concepts", "Receiving resources as Tables"; kubernetes 1.36, `printNode` in
- * pkg/printers/internalversion/printers.go.
- */
-const askScript = `${apiRequest}${String.raw`
-become_administrator </dev/null
-while read -r uid namespace name; do
-  answer=$(ask "/api/v1/namespaces/$namespace/pods/$name" --write-out '\n%{http_code}' </dev/null) || exit 1
-  case $answer in
-    *"$uid"*200) ;;
-    *200 | *404) echo "pod $uid" ;;
-    *) fail "$(printf '%s' "$answer" | tr '\n' ' ' | cut -c 1-300)" ;;
-  esac
-done
-nodes=$(ask '/api/v1/nodes?includeObject=None' --fail --header 'Accept: application/json;as=Table;v=v1;g=meta.k8s.io') || exit 1
-printf '%s' "$nodes" | tr -d ' \n' |
-  awk -v RS='[' 'isRow { split($0, part, "\""); print "node", part[2], part[12] } { isRow = /"cells":$/ }'
-exit 0
-`}`
+const askScript = shellScript('kubernetes/unknown-pods.sh')

@@ -11,16 +11,9 @@ import { withinTime } from '../../common/within-time.ts'
 import { prepareEtcdctl } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
-import { freeFunction, plainName } from '../../host/files/shell-functions.ts'
-import { savingFunctions } from './saving-script.ts'
-import {
-  hex32,
-  keysHash,
-  lineOf,
-  type SnapshotFacts,
-  snapshotFacts,
-  snapshotFunctions,
-} from './snapshot-script.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { hex32, keysHash, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-script.ts'
 
 /** A verified snapshot on the member's own host. */
 export interface TakenSnapshot extends SnapshotFacts {
@@ -150,47 +143,4 @@ for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-????
 done
 `
 
-/**
- * Arguments: directory of etcd's programs, client URL, directory, prefix, tag, KiB that must be free, address and port of
- * the client URL, flags of etcdctl. Stdin: the login. The lines `count` and `kvhash` are missing if the revision was
- * compacted before.
- */
-const script = String.raw`
-bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
-shift 8
-fail() { echo "$1" >&2; exit 85; }
-refuse() { echo "$2" >&2; exit 80; }
-${snapshotFunctions}
-${freeFunction}
-${savingFunctions}
-umask 077
-[ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
-mkdir -p "$dir" && [ -w "$dir" ] || refuse backup-source "$dir cannot be written to"
-file=
-for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
-part=$dir/$prefix-$tag.unverified
-rm -f "$part" "$part.part"
-if [ -f "$dir/$prefix-$tag.received" ]; then
-  trap 'rm -f "$part"' EXIT
-  mv "$dir/$prefix-$tag.received" "$part" || exit 1
-elif [ -z "$file" ]; then
-  free=$(free_kib "$dir")
-  [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
-  save_snapshot "$@" || fail 'etcdctl snapshot save failed'
-fi
-told=$(verify_snapshot "${'$'}{file:-$part}") || exit 85
-revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
-[ -n "$revision" ] || fail 'the snapshot does not say its revision'
-if [ -z "$file" ]; then
-  file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
-  sync "$part" 2>/dev/null || sync
-  mv "$part" "$file" || exit 1
-fi
-printf '%s\nfile %s\n' "$told" "$file"
-# The count ignores the limit. etcdctl 3.4 has no --count-only.
-count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --keys-only --limit=1 --rev="$revision" -w fields 2>/dev/null) &&
-  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p' | tail -n 1)" &
-hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
-wait
-exit 0
-`
+const script = shellScript('etcd/backup/take-snapshot.sh')

@@ -3,11 +3,10 @@ import { Readable } from 'node:stream'
 import { clientUrl, type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { prepareEtcdctl } from '../backup/etcdctl-access.ts'
-import { savingFunctions } from '../backup/saving-script.ts'
 import { ActionError } from '../../common/failure.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
-import { digestFunction } from '../../host/files/shell-functions.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { isBrokenOff, retryOverBreaks, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -134,44 +133,12 @@ async function raftSnapshots({ from, fromPath }: Route): Promise<string> {
   return (await from.exec({ reads: true, argv, privileged: true })).stdout.trim()
 }
 
+/** The exit code of `receiveScript` for a snapshot that does not end with its SHA-256. */
 const INCOMPLETE = 85
 
-/** Shell function `cut_digest FILE`: cuts the SHA-256 off a snapshot. Removes the file and fails if it does not match. */
-const cutFunction = String.raw`${digestFunction}
-cut_digest() {
-  size=$(($(wc -c <"$1") - 32))
-  if [ "$size" -gt 0 ]; then
-    expected=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')
-    dd if=/dev/null of="$1" bs=1 seek="$size" count=0 2>/dev/null
-    [ "$(digest <"$1")" != "$expected" ] || return 0
-  fi
-  rm -f "$1"
-  return ${INCOMPLETE}
-}
-`
+const receiveScript = shellScript('etcd/data/receive-database.sh')
 
-/** Argument: file. */
-const receiveScript = String.raw`${cutFunction}
-umask 077
-trap 'rm -f "$1"' HUP INT TERM
-cat >"$1" || { rm -f "$1"; exit 1; }
-cut_digest "$1"
-`
-
-/**
- * Arguments: directory of etcd's programs, client URL of the member, its address and port, file, flags of etcdctl. Stdin:
- * the login. Each run has a file of its own until the end, because one whose connection broke may still write.
- */
-const saveScript = String.raw`${cutFunction}
-bin=$1 url=$2 address=$3 port=$4 file=$5 part=$5.$$
-shift 5
-fail() { echo "$1" >&2; exit 1; }
-[ -x "$bin/etcdctl" ] || fail "there is no $bin/etcdctl"
-for flag; do [ -r "${'$'}{flag#*=}" ] || fail "there is no ${'$'}{flag#*=}"; done
-umask 077
-${savingFunctions}
-save_snapshot "$@" && cut_digest "$part" && mv -f "$part" "$file"
-`
+const saveScript = shellScript('etcd/data/save-database.sh')
 
 /** Arguments: file, its place in the copy, note, text of the note. */
 const placeScript = String.raw`

@@ -1,4 +1,15 @@
 #!/bin/sh
+# Checks that data can be moved out of a data directory and into it. Changes nothing.
+#
+# Arguments:
+#   data     the data directory
+#   log      the directory of a log outside of it, or ""
+# Exit code: 80 if it cannot.
+
+. ../../host/inspect/place-functions.sh
+. ./exit-functions.sh
+
+data=$1 log=$2
 
 for part in "$data" ${log:+"$log"}; do
   [ -d "$part" ] || { [ ! -e "$part" ] && [ ! -L "$part" ]; } ||
@@ -7,7 +18,7 @@ for part in "$data" ${log:+"$log"}; do
   while [ ! -d "$home" ]; do home=$(dirname "$home"); done
   [ -w "$home" ] ||
     refuse data-directory-movable "$home cannot be written to: mount it for writing, or set ssh.sudo in the inventory"
-  [ -d "$part" ] && [ -r /proc/self/mountinfo ] || continue
+  { [ -d "$part" ] && [ -r /proc/self/mountinfo ]; } || continue
   below=$(mount_points | top="$(real_path "$part")/" awk 'index($0, ENVIRON["top"]) == 1 { print; exit }')
   [ -z "$below" ] ||
     refuse data-directory-movable "$below is a mount point within $part, and would be moved with the data: mount it outside, and name it as walDir if it has the log"

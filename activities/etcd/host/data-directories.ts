@@ -3,9 +3,7 @@ import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { type DataPlace, logApart, logWithin } from '../../host/files/names.ts'
-import { entryFunctions } from '../../host/inspect/place-functions.ts'
-import { movingMark, newestSegment } from './scripts.ts'
-import { pythonFunction } from '../../host/files/shell-functions.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { type Identity, readIdentity } from './wal-head.ts'
 
 /** A data directory on a host. */
@@ -118,80 +116,6 @@ function parseLine(text: string, host: string): DataDirectory {
   return { path, log, open, empty: content === 'empty', ...(identity && { identity }) }
 }
 
-/**
- * Prints a line for each directory, for `parseLine`. A log without a data directory counts too, because etcd would
- * start with it. Tests etcd's lock on the database file, because ports and process lists may belong to another program.
- * That test takes the lock for a moment. Tests take turns by a lock on the directory, or one would take the other for etcd.
- * Arguments: data directory, path of the log within it, directory of a log outside of it or "".
- */
-const listScript = String.raw`${newestSegment}${entryFunctions}
-data=$1 within=$2 apart=$3
-opened() {
-  db=$1/member/snap/db
-  [ -f "$db" ] || { echo no; return; }
-  if command -v flock >/dev/null 2>&1; then flock -x 9 2>/dev/null; flock -n -x "$db" true
-  elif command -v perl >/dev/null 2>&1; then
-    perl -e 'use Fcntl ":flock"; open(D, "<&=9") and flock(D, LOCK_EX);
-      open(F, "<", $ARGV[0]) or exit 2; exit(flock(F, LOCK_EX | LOCK_NB) ? 0 : 1)' "$db"
-  elif command -v python3 >/dev/null 2>&1; then
-    python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)' 2>/dev/null
-    python3 -c 'import fcntl, sys; fcntl.flock(open(sys.argv[1]), fcntl.LOCK_EX | fcntl.LOCK_NB)' "$db" 2>/dev/null
-  else echo unknown; return; fi 9<"$1/member/snap"
-  case $? in 0) echo no ;; 1) echo yes ;; *) echo unknown ;; esac
-}
-# Fails and sets "hidden" if something keeps a path from being read. A name that is listed and does not exist is a link
-# to nothing, or a file system that has failed.
-is_visible() {
-  hidden=$1
-  while [ -n "$hidden" ] && [ ! -e "$hidden" ]; do
-    for listed in "$hidden"*; do [ "$listed" != "$hidden" ] || return 1; done
-    hidden=${'$'}{hidden%/*}
-  done
-  if [ -d "$hidden" ]; then
-    [ -x "$hidden" ] || return 1
-    [ "$hidden" != "$1" ] || ls "$1/." >/dev/null 2>&1 || return 1
-  fi
-  hidden=
-}
-tell() {
-  is_visible "$1" && is_visible "$1/member/snap" && is_visible "$2"
-  newest_in "$2"
-  [ -z "$newest" ] || [ -r "$newest" ] || hidden=$newest
-  [ -e "$1" ] || [ -n "$newest$hidden$3" ] || return 0
-  head=
-  [ -z "$newest" ] || head=$(dd if="$newest" bs=1024 count=1 2>/dev/null | od -An -v -tx1 | tr -d ' \n')
-  content=filled
-  [ ! -d "$1" ] || [ -n "$newest" ] || holds_data "$1" || content=empty
-  for mark in "$1/${movingMark}" "$2/${movingMark}" "$1"/.quorate-*/${movingMark} "$2"/.quorate-*/${movingMark}; do
-    [ ! -e "$mark" ] || content=partial
-  done
-  printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$1" "$2" "$(opened "$1")" "$content" "$hidden" "$head"
-}
-tell "$data" "${'$'}{apart:-$data$within}"
-for path in "$data".quorate-* "$data"/.quorate-*; do
-  suffix=${'$'}{path#"$data"}
-  suffix=${'$'}{suffix#/}
-  find_kept "$data" "$suffix" && [ "$kept_dir" = "$path" ] || continue
-  if [ -n "$apart" ] && find_kept "$apart" "$suffix"; then tell "$path" "$kept_dir"; else tell "$path" "$path$within"; fi
-done
-[ -z "$apart" ] || for path in "$apart".quorate-* "$apart"/.quorate-*; do
-  suffix=${'$'}{path#"$apart"}
-  suffix=${'$'}{suffix#/}
-  [ ! -d "$path" ] || find_kept "$data" "$suffix" || tell "$data$suffix" "$path" always
-done
-exit 0
-`
+const listScript = shellScript('etcd/host/list-data-directories.sh')
 
-/** Prints the number of bytes in a file that are not zero. */
-const notZero = String.raw`
-import sys
-file, zeros = open(sys.argv[1], "rb"), bytes(65536)
-print(sum(len(part) - part.count(0) for part in iter(lambda: file.read(65536), b"") if part != zeros))
-`
-
-const logEndScript = String.raw`${newestSegment}${pythonFunction}
-newest_in "$1"
-[ -n "$newest" ] || { echo "there is no segment in $1" >&2; exit 1; }
-printf '%s ' "$(basename -- "$newest")"
-in_python '${notZero}' "$newest" || LC_ALL=C tr -d '\000' <"$newest" | wc -c
-`
+const logEndScript = shellScript('etcd/host/log-end.sh')

@@ -1,5 +1,9 @@
 #!/bin/sh
-# Shell function `give DIR OWNER`: changes the owner of a directory and its data. Needs `is_data`. OWNER may be "".
+# A function that changes the owner of a data directory.
+#
+#   give DIR OWNER   gives the directory and its data to USER:GROUP; does nothing if OWNER is "" or the user is not root
+
+. ../../host/inspect/entry-functions.sh
 
 give() {
   [ -n "$2" ] && [ "$(id -u)" -eq 0 ] || return 0

@@ -3,7 +3,7 @@ import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { compareLogEnds, readDataDirectories, logEnd } from './data-directories.ts'
-import { newestSegment } from './scripts.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type DataPlace, logOf } from '../../host/files/names.ts'
 import type { Identity } from './wal-head.ts'
@@ -22,28 +22,8 @@ export function noteStopWords(host: RemoteHost, place: DataPlace, note: Note): r
   return [lastRanNote(host, place.dataDir), JSON.stringify(note).slice(0, -1), logOf(place)]
 }
 
-/**
- * The shell function `log_state LOG` prints the name, the size and the time of the newest segment. etcd writes to it at
- * each start. If the file system knows only full seconds, the function also counts the bytes.
- */
-const logState = String.raw`${newestSegment}
-log_state() {
-  newest_in "$1"
-  [ -n "$newest" ] || return 1
-  state=$(TZ=UTC0 stat -c '%s %y' "$newest" 2>/dev/null || stat -f '%z %Fm' "$newest" 2>/dev/null)
-  case $state in *.*[1-9]*) ;; *) state="$state $(LC_ALL=C tr -d '\000' <"$newest" | wc -c)" ;; esac
-  echo "$(basename -- "$newest") $state"
-}
-`
-
-/** The shell function `note_stop FILE NOTE LOG` writes the note. Without it, a start is only more careful. */
-export const noteStop = String.raw`${logState}
-note_stop() {
-  state=$(log_state "$3") || return 0
-  (umask 077; printf '%s,"log":"%s"}\n' "$2" "$state" >"$1.new") && mv -f "$1.new" "$1"
-  return 0
-}
-`
+/** The shell functions `note_stop` and `log_state`. */
+export const noteStop = shellScript('etcd/host/stop-note-functions.sh')
 
 /** Returns true if the run stopped the member on this host and its data has not changed since. */
 export async function checkLastRanHere(
@@ -59,7 +39,7 @@ export async function checkLastRanHere(
   const { memberId, clusterId } = inPlace.identity
   if (memberId !== noted.memberId || clusterId !== noted.clusterId) return false
   if ('end' in noted) return compareLogEnds(await logEnd(host, inPlace.log), noted.end) === 0
-  const argv = ['sh', '-c', `${logState}log_state "$1"`, 'sh', inPlace.log]
+  const argv = ['sh', '-c', `${noteStop}log_state "$1"`, 'sh', inPlace.log]
   return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim() === noted.log
 }
 

@@ -1,10 +1,15 @@
 #!/bin/sh
-# Shell function `prepare_directory DIR OWNER`: makes a directory without data ready for a new member.
+# A function that makes a directory ready for a new member.
+#
+#   prepare_directory DIR OWNER   creates the directory with mode 0700 and gives it to OWNER, which may be "";
+#                                 does nothing if the directory has data
 
 . ../../host/inspect/place-functions.sh
 . ./give-function.sh
+
 prepare_directory() {
   ! holds_data "$1" || return 0
+  # shellcheck disable=SC2174 # Only the data directory is private, not its parents.
   mkdir -p -m 0700 "$1" && give "$1" "$2" || return 1
   chmod 700 "$1/." 2>/dev/null || [ -w "$1" ]
 }

@@ -1,7 +1,7 @@
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readBytes } from '../../host/ssh/streams.ts'
-import { newestSegment } from './scripts.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { fieldsOf, frameAt, recordOf } from './wal-head.ts'
 
 /** The end of a member's write-ahead log, in terms of Raft. */
@@ -78,7 +78,7 @@ function number(field: bigint | Buffer | undefined): number {
   return typeof field === 'bigint' ? Number(field) : 0
 }
 
-const newestScript = String.raw`${newestSegment}
+const newestScript = String.raw`${shellScript('etcd/host/newest-segment-function.sh')}
 newest_in "$1"
 printf '%s\n' "$newest"
 `

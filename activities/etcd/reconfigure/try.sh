@@ -5,6 +5,7 @@
 # etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
 # has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
 
+. ../restore/throwaway-functions.sh
 data=$1 text=$2
 shift 2
 throwaway_begin

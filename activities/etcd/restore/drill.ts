@@ -11,11 +11,11 @@ import { drillPossible, programsInstalled } from './preconditions.ts'
 import { receivedIn } from './snapshot-distribute.ts'
 import { runThrowaway } from './throwaway.ts'
 import { type ThrowawayFacts, throwawayFacts } from './throwaway-answers.ts'
-import { throwawayReport } from './throwaway-script.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
-import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
+import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { findBackups, backupPlaces } from '../backup/store.ts'
 
 export const backupDrill = defineAction({
@@ -207,34 +207,4 @@ async function answering(context: ActionContext, name: string, hosts: readonly s
   })
 }
 
-/** Arguments: snapshot, temporary directory, number of keys in the sample. */
-const drillScript = String.raw`
-${throwawayReport}
-${snapshotFunctions}
-snapshot=$1 work=$2 sample=$3
-throwaway_clean() { rm -rf "$work"; }
-throwaway_begin
-rm -rf "$work" && mkdir -p "$work" || exit 1
-verify_snapshot "$snapshot"
-if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; fi
-ETCDCTL_API=3 "$program" snapshot restore "$snapshot" --data-dir "$work/data" --name drill \
-  --initial-cluster drill=http://127.0.0.1:1 --initial-advertise-peer-urls http://127.0.0.1:1 \
-  --initial-cluster-token "quorate-drill-$$" >&2 || fail 'the backup could not be restored'
-throwaway_start "$work/data" drill
-throwaway_report
-if [ "$sample" -gt 0 ]; then
-  echo "sample $(ctl get '' --from-key --limit="$sample" --keys-only -w json)"
-  tool='sha256sum'
-  command -v sha256sum >/dev/null 2>&1 || tool='shasum -a 256'
-  # Puts each key on its own line. etcdctl leaves out empty values. awk is used because a shell reads long lines slowly.
-  echo "digests $(ctl get '' --from-key --limit=$((sample < 50 ? sample : 50)) -w json | tr '{' '\n' |
-    awk -v tool="$tool" '/^"key":/ {
-      value = ""
-      at = index($0, "\"value\":\"")
-      if (at) { value = substr($0, at + 9); value = substr(value, 1, index(value, "\"") - 1) }
-      printf "%s", value | tool
-      close(tool)
-    }' | cut -c 1-64 | tr '\n' ' ')"
-fi
-throwaway_stop
-`
+const drillScript = shellScript('etcd/restore/drill.sh')

@@ -3,6 +3,7 @@ import { hex32 } from '../backup/snapshot-script.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { KeyspaceHash } from '../client/answers.ts'
 import { ActionError } from '../../common/failure.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** The data directory of a stopped member. */
@@ -46,15 +47,4 @@ async function askOfCopy({ host, layout, path }: Stopped, words: readonly string
   return JSON.parse(stdout)
 }
 
-const copyScript = String.raw`
-bin=$1 db=$2/member/snap/db work=$3/survey
-shift 3
-umask 077
-[ -f "$db" ] || { echo 'there is none' >&2; exit 1; }
-mkdir -p "$work" && copy=$(mktemp "$work/db.XXXXXX") || exit 1
-trap 'rm -f "$copy"' EXIT
-trap 'exit 1' HUP INT TERM
-cp "$db" "$copy" || exit 1
-if [ -x "$bin/etcdutl" ]; then "$bin/etcdutl" "$@" "$copy"
-else ETCDCTL_API=3 "$bin/etcdctl" "$@" "$copy" 2>/dev/null || { echo 'etcdctl cannot read it' >&2; exit 1; }; fi
-`
+const copyScript = shellScript('etcd/restore/read-database.sh')

@@ -1,9 +1,10 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
-import { lineOf, snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
+import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -99,17 +100,4 @@ function whyForeign(where: string, cluster: Cluster, members: readonly string[])
   return `${where} belongs to another cluster: it names ${named}, and none of the members of ${cluster.name}.`
 }
 
-/**
- * Arguments: directory of etcd's programs, snapshot, its SHA-256 if known. Finds members and storage version as text in
- * the database pages.
- */
-const script = String.raw`
-bin=$1
-fail() { echo "$1" >&2; exit 85; }
-${snapshotFunctions}
-verify_snapshot "$2" "$3"
-LC_ALL=C grep -aF storageVersion "$2" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' | sed 's/storageVersion/data /' | sort -u | tail -n 1 &
-LC_ALL=C grep -aF '"peerURLs":' "$2" | LC_ALL=C grep -aoE '"peerURLs":\[("[^"]{0,300}",?){1,9}\](,"isLearner":true)?,"name":"[^"]{1,200}"' | sed 's/.*"name":"\(.*\)"$/member \1/' | sort -u | head -n 50
-wait
-exit 0
-`
+const script = shellScript('etcd/restore/snapshot-verify.sh')

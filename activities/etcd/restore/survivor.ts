@@ -4,7 +4,7 @@ import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
-import { snapshotFacts, snapshotFunctions } from '../backup/snapshot-script.ts'
+import { snapshotFacts } from '../backup/snapshot-script.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
 import { findScratch } from '../../host/files/places.ts'
@@ -19,7 +19,6 @@ import { programsInstalled, runbookForLoss } from './preconditions.ts'
 import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
 import { runThrowaway } from './throwaway.ts'
 import { throwawayFacts } from './throwaway-answers.ts'
-import { throwawayReport } from './throwaway-script.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 const input = z.strictObject({
@@ -168,25 +167,6 @@ async function stoppedMember({ cluster: clusterName, host: on }: Input, context:
   return { host, layout, name, data, log, login: await readLogin(cluster) }
 }
 
-export const copyFunction = shellScript('etcd/restore/copy-function.sh')
-
-/** Arguments: data directory, target of the copy, member's name, snapshot, directory of a separate log. */
-const tryScript = String.raw`
-${throwawayReport}
-${snapshotFunctions}
-${copyFunction}
-data=$1 copy=$2 name=$3 snapshot=$4 log=$5
-throwaway_clean() { rm -rf "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
-throwaway_begin
-mkdir -p "$(dirname "$snapshot")" || exit 1
-copy_directory "$data" "$copy" "$log"
-throwaway_start "$copy" "$name" --force-new-cluster
-throwaway_report
-rm -f "$snapshot.unverified"
-ctl snapshot save "$snapshot.unverified" >&2 || fail 'the snapshot of the copy failed'
-throwaway_stop
-verify_snapshot "$snapshot.unverified"
-mv "$snapshot.unverified" "$snapshot" || exit 1
-`
+const tryScript = shellScript('etcd/restore/survivor-try.sh')
 
 const forceScript = shellScript('etcd/restore/survivor-force.sh')

@@ -11,7 +11,6 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
-import { didNotStart, throwawayFunctions } from './throwaway-script.ts'
 
 /** An etcd that runs on a host for a moment: on loopback, on its own ports, without the service manager. */
 export interface Throwaway {
@@ -21,9 +20,9 @@ export interface Throwaway {
   readonly notes?: string
   /** Distinguishes several throw-away etcds of one step. */
   readonly part: string
-  /** A script that uses `throwawayFunctions`. It must be safe to start again after an interruption at any point. */
+  /** A script that includes throwaway-functions.sh. It must be safe to start again after an interruption at any point. */
   readonly script: string
-  /** The arguments of the script. */
+  /** The arguments of the script, after the three of throwaway-functions.sh. */
   readonly words: readonly string[]
   /** `USER:PASSWORD`, if the data has access control. */
   readonly login?: string
@@ -40,8 +39,7 @@ export async function runThrowaway(context: ActionContext, throwaway: Throwaway)
   const key = jobKey(context, part)
   const mark = `${throwaway.notes ?? `${host.workDir}/throwaway`}/${plainName(key)}`
   const limit = String(Math.ceil(limitMs / 1000))
-  const text = `${throwawayBeginning}\n${script}`
-  const argv = ['sh', '-c', text, 'throwaway', layout.binDir, mark, limit, ...words]
+  const argv = ['sh', '-c', script, 'throwaway', layout.binDir, mark, limit, ...words]
   try {
     const { stdout } = await host.job(key, { argv, stdin: `${login}\n` }, { signal: context.signal })
     return stdout.split('\n').filter(Boolean)
@@ -69,9 +67,5 @@ export async function isThrowawayNoted(
 /** The errors that the data causes. The explanations of all others assume a member that runs under the service manager. */
 const aboutData: ReadonlySet<EtcdErrorCode> = new Set(['noVoterLeft', 'mixedData', 'staleData'])
 
-const throwawayBeginning = String.raw`
-bin=$1 mark=$2 limit=$3
-shift 3
-IFS= read -r login && [ -n "$login" ] && { ETCDCTL_USER=$login; export ETCDCTL_USER; }
-${throwawayFunctions}
-`
+/** Begins the last line of `throwaway_start` if etcd has ended. The line before it is the fatal one of etcd's log. */
+const didNotStart = 'a throw-away etcd did not start with'

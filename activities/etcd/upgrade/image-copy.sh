@@ -1,9 +1,23 @@
 #!/bin/sh
-# Arguments: the directory, and `all` or `some`.
+# Copies etcd's programs out of a container image into a directory.
+#
+# Arguments:
+#   image    the image as a manifest names it
+#   stored   the image as containerd names it
+#   to       the directory, which is replaced
+#   wanted   `all` to copy nothing from an image without etcdutl, or `some`
+# Output: `copied`, if the programs were copied.
+# Exit code: 91 if they cannot be copied.
 
-to=$1 half=$1.half
+. ./image-functions.sh
+
+image=$1 stored=$2 to=$3 wanted=$4
+
+half=$to.half
 rm -rf "$half" && mkdir -p "$half" || exit 1
 chmod 0755 "$half"
+
+# `take ROOT` copies the programs from the mounted image.
 take() {
   for name in etcd etcdctl etcdutl; do
     for place in usr/local/bin usr/bin bin; do
@@ -14,6 +28,7 @@ take() {
   done
   [ -f "$half/etcd" ]
 }
+
 copied=no
 if contained; then
   root=$(mktemp -d) || exit 1
@@ -30,6 +45,6 @@ elif with docker; then
   rm -rf "$half/root"
 fi
 [ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
-if [ "$2" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
+if [ "$wanted" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
 rm -rf "$to"
 mv "$half" "$to" && echo copied

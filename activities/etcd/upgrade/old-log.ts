@@ -41,4 +41,4 @@ export async function hasOldLog(
   return needsRenewal({ snapshotVersion, oldForm: oldForm === 'yes' })
 }
 
-const lookScript = shellScript('etcd/upgrade/old-log-look.sh')
+const lookScript = shellScript('etcd/upgrade/old-log.sh')

@@ -1,4 +1,8 @@
 #!/bin/sh
-# Shell function that replaces a link. A plain `mv` would move into the linked directory; -T (GNU, busybox) or -h (BSD) prevents that.
+# A function that replaces a link or a file by a rename.
+#
+#   replace NEW PATH
+#
+# A plain `mv` would move into a linked directory. -T (GNU, busybox) or -h (BSD) prevents that.
 
 replace() { mv -fT "$1" "$2" 2>/dev/null || mv -fh "$1" "$2" 2>/dev/null || { [ ! -L "$2" ] && mv -f "$1" "$2"; }; }

@@ -1,40 +1,52 @@
-import { giveFunction } from '../host/scripts.ts'
-import { ownerFunction } from '../../host/files/shell-functions.ts'
-import { entryFunctions } from '../../host/inspect/place-functions.ts'
-import { portState } from '../../host/inspect/ports.ts'
-import { stampFunction } from '../../host/ssh/job-script.ts'
-import { shellScript } from '../../common/shell-script.ts'
+#!/bin/sh
+# Functions for a throw-away etcd, and the beginning of every script of `runThrowaway`.
+#
+# That etcd runs for a moment as the owner of its data, on loopback, on its own ports and without the service manager.
+#
+# This file takes the first three arguments of the script, and leaves the rest to the includer:
+#   bin     the directory of etcd's programs
+#   mark    a file that names the process, for a retry; etcd's log is `$mark.log`
+#   limit   the seconds after which etcd is killed
+# Stdin: a line with the login, which may be empty.
+#
+#   throwaway_begin                      kills the etcd of an earlier try, and makes sure that this one is stopped on exit
+#   throwaway_start DATA NAME [FLAG…]    starts etcd and waits until it serves reads through its quorum
+#   ctl ARGUMENT…                        runs etcdctl on it
+#   throwaway_report                     prints the lines `state JSON`, `members JSON`, `count KEYS` and `kvhash JSON`
+#   throwaway_stop                       stops it and waits until it is gone
+#   ids_of DATA                          prints the numeric USER:GROUP that etcd has run as
+#
+# A script that starts etcd in its own way uses these:
+#
+#   free_port                            prints a free port of 127.0.0.1
+#   unset_settings                       removes etcd's settings from the environment
+#   as_owner USER:GROUP COMMAND…         replaces the shell by the command
+#   throwaway_register PID               notes the process and starts its watchdog
+#   gone                                 succeeds if the process has ended
+#
+# The includer may define `throwaway_clean`, which always runs on exit. It may set `throwaway_advertise`, the client URL
+# that etcd advertises. `throwaway_start` sets `throwaway_data` and `throwaway_ids`, the directory and its owner.
+# The functions exit with 85 if etcd fails. If the data has access control and does not accept the login, etcd is started
+# again with a certificate for `root`.
 
-/** Begins the last line of a script whose etcd has ended. The line before it is the fatal one of etcd's log. */
-export const didNotStart = 'a throw-away etcd did not start with'
+. ../../host/files/owner-function.sh
+. ../../host/inspect/port-state.sh
+. ../../host/ssh/stamp-function.sh
+. ../backup/login-function.sh
+. ../host/exit-functions.sh
+. ../host/give-function.sh
 
-/**
- * Shell functions (POSIX sh) for a throw-away etcd. It runs for a moment as the owner of its data, on loopback, on its own
- * ports and without the service manager. The caller sets `bin` (directory of etcd's programs), `mark` (a file that names
- * the process, for a retry) and `limit` (seconds), then uses
- *
- *   throwaway_begin                     kills the etcd of an earlier try, and makes sure that this one is stopped on exit
- *   throwaway_start DATADIR NAME FLAGS… starts etcd and waits until it serves reads through its quorum
- *   ctl …                               runs etcdctl on it
- *   throwaway_stop                      stops it and waits until it is gone
- *
- * If the data has access control and the inventory no login for it, etcd is started again with a new certificate whose
- * name is `root`. That user always exists. Source: etcd, `AuthInfoFromTLS` and `AuthEnable` in server/auth/store.go.
- *
- * The caller may define `throwaway_clean`, which always runs on exit. `fail TEXT` ends the script.
- * The quota is far above the size of usual databases. With the default quota, a large database would raise an alarm that
- * stays in the data. The quota is not higher still, because etcd maps that much memory.
- */
-export const throwawayFunctions = String.raw`
-${portState}
-${stampFunction}
-${ownerFunction}${entryFunctions}${giveFunction}
-fail() { echo "$1" >&2; exit 85; }
-nap() { sleep 0.2 2>/dev/null || sleep 1; }
+bin=$1 mark=$2 limit=$3
+shift 3
+read_login
+
 throwaway_pid=
 throwaway_url=
-gone() { [ -z "$throwaway_pid" ] || [ -z "$(stamp "$throwaway_pid")" ]; }
 throwaway_keys=
+
+nap() { sleep 0.2 2>/dev/null || sleep 1; }
+gone() { [ -z "$throwaway_pid" ] || [ -z "$(stamp "$throwaway_pid")" ]; }
+
 ctl() (
   if [ -n "$throwaway_keys" ]; then
     unset ETCDCTL_USER
@@ -48,7 +60,7 @@ throwaway_exit() {
   trap '' HUP INT TERM
   throwaway_stop
   throwaway_clean
-  rm -rf "$mark" "$mark.log" ${'$'}{throwaway_keys:+"$throwaway_keys"}
+  rm -rf "$mark" "$mark.log" ${throwaway_keys:+"$throwaway_keys"}
   exit "$code"
 }
 throwaway_clean() { :; }
@@ -88,7 +100,7 @@ as_owner() {
   user=$(id -u)
   if [ "$user" -ne 0 ] || [ "$ids" = 0:0 ]; then exec "$@"; fi
   if command -v setpriv >/dev/null 2>&1; then
-    exec setpriv --reuid="${'$'}{ids%:*}" --regid="${'$'}{ids#*:}" --clear-groups -- "$@"
+    exec setpriv --reuid="${ids%:*}" --regid="${ids#*:}" --clear-groups -- "$@"
   fi
   if command -v chpst >/dev/null 2>&1; then exec chpst -u ":$ids" "$@"; fi
   if command -v python3 >/dev/null 2>&1; then
@@ -113,7 +125,7 @@ throwaway_start() {
   attempts=0
   while :; do
     throwaway_client=$(free_port) && throwaway_peer=$(free_port) || exit 85
-    throwaway_url=http${'$'}{throwaway_keys:+s}://127.0.0.1:$throwaway_client
+    throwaway_url=http${throwaway_keys:+s}://127.0.0.1:$throwaway_client
     throwaway_launch "$@"
     throwaway_serves
     case $? in 0) return ;; 2) throwaway_become_root; continue ;; esac
@@ -121,22 +133,27 @@ throwaway_start() {
     if grep -q 'address already in use' "$mark.log" && [ "$attempts" -lt 5 ]; then continue; fi
     { grep -E '^(\{"level":"(fatal|panic)"|panic: |fatal error: )' "$mark.log" || tail -n 1 "$mark.log"; } |
       head -n 1 | cut -c 1-1000 >&2
-    fail "${didNotStart} $throwaway_data"
+    # `runThrowaway` recognises these words, and takes the line before them for the cause.
+    fail "a throw-away etcd did not start with $throwaway_data"
   done
 }
 
+# Makes a certificate with the name `root` for the next start. That user always exists in data with access control.
+# Source: etcd, `AuthInfoFromTLS` and `AuthEnable` in server/auth/store.go.
 throwaway_become_root() {
   [ -z "$throwaway_keys" ] || fail "the access control of the data in $throwaway_data does not accept the user root"
   throwaway_stop
-  throwaway_keys=$(mktemp -d "${'$'}{TMPDIR:-/tmp}/quorate-root.XXXXXX") || exit 1
-  openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=root -keyout "$throwaway_keys/key" -out "$throwaway_keys/crt" 2>/dev/null &&
-    give "$throwaway_keys" "$throwaway_user" ||
+  throwaway_keys=$(mktemp -d "${TMPDIR:-/tmp}/quorate-root.XXXXXX") || exit 1
+  { openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=root -keyout "$throwaway_keys/key" -out "$throwaway_keys/crt" 2>/dev/null &&
+    give "$throwaway_keys" "$throwaway_user"; } ||
     fail "the data in $throwaway_data has access control: install openssl on this host, or name a user with the role root under auth in the inventory"
 }
 
 # Removes etcd's settings from the environment, because etcd would use them beside its flags.
 unset_settings() { for setting in $(env | sed -n 's/^\(ETCD_[A-Z0-9_]*\)=.*/\1/p'); do unset "$setting"; done; }
 
+# The quota is far above the size of usual databases. With the default quota, a large database would raise an alarm that
+# stays in the data. The quota is not higher still, because etcd maps that much memory.
 throwaway_launch() {
   unset_settings
   [ -z "$throwaway_keys" ] || set -- "$@" --client-cert-auth --trusted-ca-file "$throwaway_keys/crt" \
@@ -147,7 +164,7 @@ throwaway_launch() {
       --listen-peer-urls "http://127.0.0.1:$throwaway_peer" \
       --initial-advertise-peer-urls "http://127.0.0.1:$throwaway_peer" \
       --initial-cluster "$throwaway_name=http://127.0.0.1:$throwaway_peer" \
-      --advertise-client-urls "${'$'}{throwaway_advertise:-$throwaway_url}" \
+      --advertise-client-urls "${throwaway_advertise:-$throwaway_url}" \
       --quota-backend-bytes 34359738368 --logger zap --log-outputs stderr "$@"
   ) </dev/null >"$mark.log" 2>&1 &
   throwaway_register "$!"
@@ -197,6 +214,15 @@ throwaway_stop() {
   [ "$(id -u)" -ne 0 ] || [ ! -d "$throwaway_data" ] || give "$throwaway_data" "$throwaway_ids"
   rm -f "$mark"
 }
-`
 
-export const throwawayReport = shellScript('etcd/restore/throwaway-report.sh')
+# The count ignores the limit. etcdctl 3.4 has no --count-only.
+throwaway_report() {
+  answer=$(ctl endpoint status -w json) || fail 'the throw-away etcd did not report its status'
+  echo "state $answer"
+  answer=$(ctl member list -w json) || fail 'the throw-away etcd did not list its members'
+  echo "members $answer"
+  answer=$(ctl get '' --from-key --keys-only --limit=1 -w fields) || fail 'the throw-away etcd did not count its keys'
+  echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
+  answer=$(ctl endpoint hashkv -w json) || fail 'the throw-away etcd did not hash its keys'
+  echo "kvhash $answer"
+}

@@ -1,5 +1,12 @@
 #!/bin/sh
-# Arguments: the components. A hidden file is none that the kubelet or `starting` sees.
+# Takes the manifests of programs out of the kubelet's folder, and waits until the programs have ended.
+#
+# Arguments, after that of component-functions.sh: the programs, such as kube-scheduler.
+# Exit codes: 1 if a manifest cannot be moved, 91 if a program does not end.
+#
+# An older manifest in the store becomes a hidden file, which `starting` does not see.
+
+. ./component-functions.sh
 
 umask 077
 for component in "$@"; do

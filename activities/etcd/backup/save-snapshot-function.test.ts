@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
-import { savingFunctions } from './saving-script.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 jest.setTimeout(60_000)
 
@@ -20,9 +20,8 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-const script = `bin=$1 address=127.0.0.1 port=$2 url=http://127.0.0.1:$2 part=$3/part
-${savingFunctions}
-save_snapshot --dial-timeout=5m && mv "$part" "$3/saved"`
+const script = `${shellScript('etcd/backup/save-snapshot-function.sh')}
+save_snapshot "$1" "http://127.0.0.1:$2" 127.0.0.1 "$2" "$3/part" --dial-timeout=5m && mv "$3/part" "$3/saved"`
 
 async function save(shell: string, text = script) {
   const { etcdctl } = await createBinaryFinder().etcd('3.6')

@@ -1,0 +1,6 @@
+#!/bin/sh
+# A function that gives etcdctl its login, which must not appear in a list of processes.
+#
+#   read_login   reads a line `USER:PASSWORD` from stdin and exports it as ETCDCTL_USER; fails if the line is empty
+
+read_login() { IFS= read -r login && [ -n "$login" ] && { ETCDCTL_USER=$login; export ETCDCTL_USER; }; }

@@ -1,0 +1,61 @@
+#!/bin/sh
+# Saves a snapshot of a member, verifies it, and names it `PREFIX-rREVISION-TAG.db`.
+#
+# Arguments:
+#   bin             the directory of etcd's programs
+#   url             the client URL of the member
+#   dir             the directory for the snapshot
+#   prefix, tag     the parts of its name
+#   need            the KiB that must be free
+#   address, port   those of the URL
+#   the rest        flags of etcdctl
+# Stdin: a line with the login, which may be empty.
+# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, `file PATH`, `count KEYS` and `kvhash JSON`. The last
+# two are missing if the revision was compacted before.
+# Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is damaged.
+#
+# The script saves nothing if it finds the file of an earlier try, or a file `PREFIX-TAG.received` from the worker.
+
+. ../../host/files/free-function.sh
+. ../host/exit-functions.sh
+. ./login-function.sh
+. ./save-snapshot-function.sh
+. ./snapshot-functions.sh
+
+bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
+shift 8
+read_login
+
+umask 077
+[ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
+{ mkdir -p "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir cannot be written to"
+
+file=
+for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
+part=$dir/$prefix-$tag.unverified
+rm -f "$part" "$part.part"
+if [ -f "$dir/$prefix-$tag.received" ]; then
+  trap 'rm -f "$part"' EXIT
+  mv "$dir/$prefix-$tag.received" "$part" || exit 1
+elif [ -z "$file" ]; then
+  free=$(free_kib "$dir")
+  [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
+  save_snapshot "$bin" "$url" "$address" "$port" "$part" "$@" || fail 'etcdctl snapshot save failed'
+fi
+
+told=$(verify_snapshot "${file:-$part}") || exit 85
+revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
+[ -n "$revision" ] || fail 'the snapshot does not say its revision'
+if [ -z "$file" ]; then
+  file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
+  sync "$part" 2>/dev/null || sync
+  mv "$part" "$file" || exit 1
+fi
+printf '%s\nfile %s\n' "$told" "$file"
+
+# The count ignores the limit. etcdctl 3.4 has no --count-only.
+count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --keys-only --limit=1 --rev="$revision" -w fields 2>/dev/null) &&
+  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p' | tail -n 1)" &
+hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
+wait
+exit 0

@@ -1,0 +1,19 @@
+#!/bin/sh
+# A function that turns a snapshot into a database.
+#
+#   cut_digest FILE   cuts the SHA-256 off the end; removes the file and returns 85 if it does not match
+#
+# It overwrites `size` and `expected`.
+
+. ../../host/files/digest-function.sh
+
+cut_digest() {
+  size=$(($(wc -c <"$1") - 32))
+  if [ "$size" -gt 0 ]; then
+    expected=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')
+    dd if=/dev/null of="$1" bs=1 seek="$size" count=0 2>/dev/null
+    [ "$(digest <"$1")" != "$expected" ] || return 0
+  fi
+  rm -f "$1"
+  return 85
+}

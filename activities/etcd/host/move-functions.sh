@@ -1,0 +1,74 @@
+#!/bin/sh
+# Functions that move data between a directory and a copy of it.
+#
+#   take_out DIR COPY         moves the data of the directory into the copy
+#   put_in COPY DIR           moves the data of the copy into the directory
+#   put_in_copy DIR SUFFIX    does `put_in` with the copy that has the suffix, if there is one
+#   is_unfinished COPY        succeeds if a move was interrupted, or the copy has no data
+#
+# A move exits with 81 if it fails. It continues an interrupted move in either direction. The entries of a fixed directory
+# move one by one. `member` is in place for as long as any entry is. What is in place of a log is always its newest
+# segments, so etcd never finds a log that ends too early.
+#
+# The functions overwrite `entry`, `source`, `target`, `held` and `kept_dir`.
+
+. ../../host/files/owner-function.sh
+. ../../host/inspect/entry-functions.sh
+. ../../host/inspect/place-functions.sh
+. ./moving-mark.sh
+
+is_unfinished() { [ -e "$1/$moving_mark" ] || ! holds_data "$1"; }
+
+copy_rights() {
+  [ "$(id -u)" -ne 0 ] || chown "$(owner_of "$1/.")" "$2/." || exit 81
+  chmod "$(stat -c %a "$1/." 2>/dev/null || stat -f %Lp "$1/.")" "$2/." 2>/dev/null || [ -w "$2" ] || exit 81
+}
+
+move_entry() {
+  is_data "$1" || return 0
+  ! is_data "$2/${1##*/}" || { echo "both $1 and $2/${1##*/} exist" >&2; exit 81; }
+  mv "$1" "$2/" || exit 81
+}
+
+replace_empty() { { [ ! -d "$2" ] || rmdir "$2"; } && mv "$1" "$2" || exit 81; }
+
+take_out() {
+  [ -d "$1" ] || return 0
+  [ "${2%/*}" = "$1" ] || { replace_empty "$1" "$2"; return; }
+  # shellcheck disable=SC2174 # The parent is the directory itself, which exists.
+  mkdir -p -m 0700 "$2" && : >"$2/$moving_mark" || exit 81
+  copy_rights "$1" "$2"
+  for entry in "$1"/* "$1"/.*; do [ "$entry" = "$1/member" ] || move_entry "$entry" "$2"; done
+  move_entry "$1/member" "$2"
+  rm -f "$2/$moving_mark" || exit 81
+}
+
+put_in() {
+  [ -d "$1" ] || return 0
+  if [ "${1%/*}" != "$2" ]; then
+    if holds_data "$1" || ! holds_data "$2"; then replace_empty "$1" "$2"; else rmdir "$1" || exit 81; fi
+    return
+  fi
+  source=$1 target=$2
+  if holds_data "$source"; then
+    : >"$source/$moving_mark" || exit 81
+    copy_rights "$source" "$target"
+    move_entry "$source/member" "$target"
+    set --
+    for entry in "$source"/* "$source"/.*; do set -- "$entry" "$@"; done
+    for entry; do move_entry "$entry" "$target"; done
+  fi
+  rm -f "$source/$moving_mark" && rmdir "$source" || exit 81
+}
+
+# A copy beside a fixed directory may be on another file system, so it first becomes a copy inside.
+put_in_copy() {
+  if [ -d "$1$2" ] && is_fixed "$1"; then
+    if [ ! -d "$1/$2" ]; then
+      { rm -rf "$1/.quorate.part" && cp -Rp "$1$2" "$1/.quorate.part" && sync && mv "$1/.quorate.part" "$1/$2"; } ||
+        { rm -rf "$1/.quorate.part"; exit 81; }
+    fi
+    rm -rf "$1$2" || exit 81
+  fi
+  ! find_kept "$1" "$2" || put_in "$kept_dir" "$1"
+}

@@ -1,0 +1,22 @@
+#!/bin/sh
+# Runs a command of etcdutl on a temporary copy of the database of a stopped member.
+#
+# Arguments:
+#   bin        the directory of etcd's programs
+#   data       the data directory
+#   work_dir   Quorate's directory on the host
+#   the rest   the command, without the file
+# Output: that of the command.
+
+bin=$1 data=$2 work_dir=$3
+shift 3
+
+db=$data/member/snap/db work=$work_dir/survey
+umask 077
+[ -f "$db" ] || { echo 'there is none' >&2; exit 1; }
+mkdir -p "$work" && copy=$(mktemp "$work/db.XXXXXX") || exit 1
+trap 'rm -f "$copy"' EXIT
+trap 'exit 1' HUP INT TERM
+cp "$db" "$copy" || exit 1
+if [ -x "$bin/etcdutl" ]; then "$bin/etcdutl" "$@" "$copy"
+else ETCDCTL_API=3 "$bin/etcdctl" "$@" "$copy" 2>/dev/null || { echo 'etcdctl cannot read it' >&2; exit 1; }; fi

@@ -1,0 +1,21 @@
+#!/bin/sh
+# Verifies a snapshot, and finds its storage version and its members as text in the pages of the database.
+#
+# Arguments:
+#   bin        the directory of etcd's programs
+#   snapshot   the file
+#   sha256     its SHA-256 if that is known, or ""
+# Output: the lines of `verify_snapshot`, `data VERSION` if there is one, and `member NAME` for at most 50 members.
+# Exit code: 85 if the snapshot is missing or damaged.
+
+. ../backup/snapshot-functions.sh
+
+bin=$1 snapshot=$2 sha256=$3
+
+verify_snapshot "$snapshot" "$sha256"
+LC_ALL=C grep -aF storageVersion "$snapshot" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' |
+  sed 's/storageVersion/data /' | sort -u | tail -n 1 &
+LC_ALL=C grep -aF '"peerURLs":' "$snapshot" | LC_ALL=C grep -aoE '"peerURLs":\[("[^"]{0,300}",?){1,9}\](,"isLearner":true)?,"name":"[^"]{1,200}"' |
+  sed 's/.*"name":"\(.*\)"$/member \1/' | sort -u | head -n 50
+wait
+exit 0
