@@ -3,11 +3,11 @@ import { chmodSync, closeSync, mkdirSync, openSync, readFileSync, symlinkSync, w
 import { connect } from 'node:net'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hostScripts } from './host-scripts.ts'
 import type { LabHostFacts } from './lab-inventory.ts'
 import { packageRoot } from './layout.ts'
 import { type ProcessMark, markEnvironment, markOf } from './marker.ts'
 import type { EtcdBinaries } from './programs/binaries.ts'
+import { labScript } from './script.ts'
 
 /** Everything that is needed to set up and start a lab host. */
 export interface LabHostSetup {
@@ -29,8 +29,8 @@ export function layOutHost(
   for (const name of directories) mkdirSync(join(layout.root, name), { recursive: true, mode: 0o700 })
   for (const [name, path] of Object.entries({ etcd, etcdctl, etcdutl }))
     if (path !== undefined) symlinkSync(path, join(layout.bin, name))
-  for (const [name, text] of Object.entries(hostScripts())) {
-    writeFileSync(join(layout.bin, name), text)
+  for (const name of ['etcd-start', 'etcd-stop', 'etcd-status', 'etcd-enable', 'etcd-disable']) {
+    writeFileSync(join(layout.bin, name), labScript(`host-scripts/${name}.sh`))
     chmodSync(join(layout.bin, name), 0o755)
   }
   writeFileSync(layout.authorizedKeys, publicKey, { mode: 0o600 })

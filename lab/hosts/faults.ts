@@ -6,6 +6,7 @@ import type { Machine } from './machine.ts'
 import { labNetwork } from './names.ts'
 import { type Cut, setCuts } from './network.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
+import { labScript } from '../script.ts'
 
 export interface CutOptions {
   /** Names of the hosts that are cut off from this one. `worker` is this machine. By default all of them. */
@@ -72,7 +73,7 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
     boot: (host) => machine(host).boot(),
     freeze: (host) => machine(host).group.freeze(true),
     thaw: (host) => machine(host).group.freeze(false),
-    fillDisk: (host) => shell(host, fillScript, FILLER),
+    fillDisk: (host) => shell(host, labScript('hosts/exhaust-disk.sh'), FILLER),
     freeDisk: (host) => shell(host, 'rm -f -- "$1" "$1.rest"', FILLER),
     stopEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'stop')),
     startEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'start')),
@@ -114,20 +115,6 @@ function cutsFor(
   ])
 }
 
-/** The lab creates ext4 without reserved blocks, so the disk is full for root too. */
-const fillScript = `
-free=$(($(stat -f -c '%a * %S' /var/lib)))
-[ "$free" -eq 0 ] || fallocate -l "$free" "$1" 2>/dev/null || fallocate -l "$((free - free / 100))" "$1" || true
-# A sync can free blocks that were reserved for the write.
-for _ in 1 2 3 4 5 6 7 8; do
-  dd if=/dev/zero bs=4096 status=none >>"$1.rest" 2>/dev/null
-  sync -f /var/lib
-  [ "$(stat -f -c %a /var/lib)" -ne 0 ] || exit 0
-done
-stat -f /var/lib >&2
-exit 1
-`
-
 const corruptScript = `set -e
 cd /var/lib/etcd/member
 case $1 in
@@ -144,29 +131,6 @@ ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
 systemctl restart ssh.service
 `
 
-/**
- * Takes the manifest away or puts it back, and waits until etcd has ended or started. etcd listens for metrics on this port as
- * soon as it has started, also without a quorum.
- */
-const staticPodScript = `set -e
-cd "$2"
-case $1 in
-  stop)
-    [ ! -e etcd.yaml ] || mv etcd.yaml ../etcd.yaml.stopped
-    holds() { ! pidof etcd; }
-    ;;
-  start)
-    [ -e etcd.yaml ] || mv ../etcd.yaml.stopped etcd.yaml
-    holds() { curl --silent --max-time 1 http://localhost:2381/metrics; }
-    ;;
-esac
-end=$(($(date +%s) + 120))
-until holds >/dev/null; do
-  [ "$(date +%s)" -lt "$end" ] || { echo "the kubelet did not $1 etcd within 120 s" >&2; exit 1; }
-  sleep 0.1
-done
-`
-
 function serviceCommand(kind: LabHostKind, verb: 'start' | 'stop'): readonly string[] {
   switch (kind) {
     case 'systemd':
@@ -178,7 +142,7 @@ function serviceCommand(kind: LabHostKind, verb: 'start' | 'stop'): readonly str
     case 'script':
       return [`/usr/local/sbin/etcd-${verb}`]
     case 'kubeadm':
-      return ['sh', '-c', staticPodScript, 'etcd', verb, manifests]
+      return ['sh', '-c', labScript('hosts/kubeadm/switch-etcd.sh'), 'etcd', verb, manifests]
     case 'haproxy':
       throw new Error(`The host with HAProxy has no etcd to ${verb}.`)
   }

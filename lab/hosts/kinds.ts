@@ -3,6 +3,7 @@ import { nodeFiles } from './kubeadm/node-files.ts'
 import { clientPort, dataDir, environmentFile, flagsText, tlsSettings } from './member.ts'
 import { hostAndPort } from './names.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
+import { labScript } from '../script.ts'
 
 /** Returns the files for the kind of a host. They do not configure a member. */
 export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly LabHostFile[] {
@@ -135,18 +136,7 @@ setsid setpriv --reuid=etcd --regid=etcd --clear-groups /opt/etcd/current/etcd \
   </dev/null >>/var/log/etcd.log 2>&1 &
 echo $! >/run/etcd.pid
 `,
-    'etcd-stop': `#!/bin/sh
-# Stops etcd; returns when it is gone.
-pid=$(cat /run/etcd.pid 2>/dev/null) || exit 0
-kill "$pid" 2>/dev/null
-waited=0
-while kill -0 "$pid" 2>/dev/null; do
-  [ "$waited" -lt 200 ] || { echo "etcd (process $pid) does not end" >&2; exit 1; }
-  waited=$((waited + 1))
-  sleep 0.1
-done
-rm -f /run/etcd.pid
-`,
+    'etcd-stop': labScript('hosts/etcd-stop.sh'),
     'etcd-status': `#!/bin/sh
 # Exits 0 while etcd runs, 3 while it does not.
 pid=$(cat /run/etcd.pid 2>/dev/null) || exit 3

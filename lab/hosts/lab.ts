@@ -16,6 +16,7 @@ import { type HostsLabRecord, type RecordedHost, startedTicks } from './record.t
 import { runningLabs, claimNumber, ownerLives } from './registry.ts'
 import { requireHostsLab } from './requirements.ts'
 import { etcdLayer, etcdOfVersion, etcdUserId, kubernetesLayer, rootFileSystem } from './root-file-system.ts'
+import { labScript } from '../script.ts'
 
 /** Special hosts: HAProxy in front of the members, and etcd in Docker, under daemontools, or with scripts. */
 export const extraHosts = {
@@ -198,22 +199,10 @@ async function kubernetesParts(
 /** Creates the etcd container on a host with Docker, which must be running for this. */
 async function finish(lab: HostsLab, { name, kind }: RecordedHost): Promise<void> {
   if (kind !== 'docker') return
-  const { code, stderr } = await lab.run(name, ['sh', '-c', containerScript, 'docker', lab.version])
+  const script = labScript('hosts/create-container.sh')
+  const { code, stderr } = await lab.run(name, ['sh', '-c', script, 'docker', lab.version, `${etcdUserId}`])
   if (code !== 0) throw new Error(`Could not create the etcd container on lab host ${name}: ${stderr.trim()}`)
 }
-
-const containerScript = `set -e
-waited=0
-until docker info >/dev/null 2>&1; do
-  [ "$waited" -lt 300 ] || { docker info >&2; exit 1; }
-  waited=$((waited + 1))
-  sleep 0.1
-done
-tar -C "/opt/etcd/$1" -cf - . | docker import - "etcd:$1" >/dev/null
-docker create --name etcd --network host --user ${etcdUserId}:${etcdUserId} --restart no \\
-  --volume /var/lib/etcd:/var/lib/etcd --volume /etc/etcd:/etc/etcd:ro \\
-  "etcd:$1" /etcd --config-file /etc/etcd/etcd.yaml >/dev/null
-`
 
 async function untilHealthy(lab: HostsLab): Promise<void> {
   const deadline = Date.now() + HEALTH_TIMEOUT_MS

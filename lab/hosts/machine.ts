@@ -8,6 +8,7 @@ import { type ControlGroup, controlGroup, makeControlGroup } from './cgroups.ts'
 import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
 import type { HostsLabRecord, RecordedHost } from './record.ts'
+import { labScript } from '../script.ts'
 
 export interface LabCommandResult {
   readonly code: number
@@ -90,45 +91,23 @@ export async function fillDisk(
   copies: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { disk, mount, upper } = machinePlaces(directory, host)
-  const isolated = ['--mount', '--propagation', 'private', 'sh', '-c', fillScript, 'fill']
+  const isolated = [
+    '--mount',
+    '--propagation',
+    'private',
+    'sh',
+    '-c',
+    labScript('hosts/populate-disk.sh'),
+    'fill',
+  ]
   const words = [disk, mount, join(upper, 'var/lib'), ...Object.entries(copies).flat()]
   mkdirSync(mount, { recursive: true })
   // The container images of a control plane have 280 MB, and all hosts copy them at once.
   await runCommand('unshare', [...isolated, ...words], { timeoutMs: 5 * 60_000 })
 }
 
-const fillScript = `set -eu
-disk=$1 mount=$2 own=$3
-shift 3
-mount -o loop "$disk" "$mount"
-cp -a "$own/." "$mount"
-while [ "$#" -gt 0 ]; do
-  mkdir -p "$mount/$1"
-  cp -a "$2/." "$mount/$1"
-  shift 2
-done
-umount "$mount"
-rm -rf "$own"
-`
-
 const BOOT_TIMEOUT_MS = 60_000
 const LINK_TIMEOUT_MS = 10_000
-
-/**
- * Boots a host. Its mounts are in their own namespace, so they disappear with the host's last process. systemd-nspawn
- * runs without D-Bus and machined, so the machine itself does not need systemd.
- */
-const bootScript = `set -eu
-machine=$1 host=$2 bridge=$3 layers=$4 upper=$5 work=$6 mount=$7 disk=$8
-shift 8
-for group; do echo $$ >"$group/cgroup.procs"; done
-mount -t overlay overlay -o "lowerdir=$layers,upperdir=$upper,workdir=$work" "$mount"
-mount -o loop "$disk" "$mount/var/lib"
-cd /
-exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 systemd-nspawn --quiet --boot \\
-  --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \\
-  --register=no --keep-unit --console=pipe --link-journal=no --system-call-filter='@keyring bpf'
-`
 
 function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
   const names = labNames(lab.number)
@@ -140,7 +119,17 @@ function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
   const words = [names.machine(name), name, names.bridge, lab.layers.join(':'), upper, work, mount, disk]
   const child = spawn(
     'unshare',
-    ['--mount', '--propagation', 'private', 'sh', '-c', bootScript, 'boot', ...words, ...group.directories],
+    [
+      '--mount',
+      '--propagation',
+      'private',
+      'sh',
+      '-c',
+      labScript('hosts/boot.sh'),
+      'boot',
+      ...words,
+      ...group.directories,
+    ],
     { detached: true, stdio: ['ignore', log, log] },
   )
   closeSync(log)

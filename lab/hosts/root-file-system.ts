@@ -5,6 +5,7 @@ import { cacheDirectory, createBinaryFinder, type EtcdBinaries } from '../progra
 import { installOnce, type ProgramSet } from '../programs/install.ts'
 import type { KubernetesPrograms } from '../programs/kubernetes-programs.ts'
 import { runCommand } from '../programs/run-command.ts'
+import { labScript, labScriptPath } from '../script.ts'
 
 /** The user IDs on all lab hosts. */
 export const etcdUserId = 980
@@ -13,12 +14,12 @@ export const opsUserId = 1000
 /**
  * Returns the directory of the hosts' common root file system: Debian trixie with systemd, OpenSSH and all programs
  * that a kind of host needs. Only SSH, the network and services of `more` packages are enabled. It is read-only and
- * cached. mmdebstrap creates it in about half a minute when the recipe below changes.
+ * cached. mmdebstrap creates it in about half a minute when its packages or customize-root.sh change.
  */
 export async function rootFileSystem(more: readonly string[], say: (line: string) => void): Promise<string> {
   const all = [...packages, ...more]
   const recipe = createHash('sha256')
-    .update(JSON.stringify([all, customize]))
+    .update(JSON.stringify([all, labScript(customize), etcdUserId, opsUserId]))
     .digest('hex')
     .slice(0, 12)
   return join(await installed(rootSet(`hosts-root-${recipe}`, all), say), 'root')
@@ -86,34 +87,7 @@ const packages = [
   'catatonit',
 ]
 
-/** The cached file system has a hash of this text in its name, so each change creates it again. */
-const customize = `set -e
-root=$1
-in_root() { chroot "$root" "$@"; }
-in_root groupadd --system --gid ${etcdUserId} etcd
-in_root useradd --system --uid ${etcdUserId} --gid etcd --home-dir /var/lib/etcd --shell /usr/sbin/nologin etcd
-in_root useradd --uid ${opsUserId} --create-home --shell /bin/bash ops
-install -d -m 0700 -o ${etcdUserId} -g ${etcdUserId} "$root/var/lib/etcd"
-echo 'ops ALL=(ALL) NOPASSWD:ALL' >"$root/etc/sudoers.d/ops"
-# Each would start programs of its own with every command.
-echo 'Defaults !pam_acct_mgmt, !pam_session, !pam_setcred' >>"$root/etc/sudoers.d/ops"
-chmod 0440 "$root/etc/sudoers.d/ops"
-printf 'PasswordAuthentication no\\nUseDNS no\\nMaxStartups 200\\nMaxSessions 200\\n' >"$root/etc/ssh/sshd_config.d/lab.conf"
-rm -f "$root"/etc/ssh/ssh_host_*
-# Logins without a session of logind are faster.
-in_root pam-auth-update --package --remove systemd
-in_root systemctl disable haproxy.service docker.service docker.socket containerd.service
-in_root systemctl mask systemd-firstboot.service systemd-udevd.service console-getty.service ldconfig.service
-in_root systemctl mask systemd-journal-flush.service systemd-pcrlock-make-policy.service
-in_root systemctl mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer
-# They look for disks, consoles and modules that no lab host has, at every daemon-reload anew.
-rm "$root"/usr/lib/systemd/system-generators/*
-# Small hosts of one processor: programs in Go spend less on sharing the work out.
-install -d "$root/etc/systemd/system.conf.d"
-printf '[Manager]\\nDefaultEnvironment=GOMAXPROCS=1\\n' >"$root/etc/systemd/system.conf.d/lab.conf"
-in_root systemctl enable systemd-networkd.service systemd-networkd-wait-online.service ssh.service
-rm -rf "$root"/var/lib/apt/* "$root"/var/cache/apt/* "$root"/var/lib/dpkg/info "$root"/usr/share/doc "$root"/usr/share/man "$root"/usr/share/locale
-`
+const customize = 'hosts/customize-root.sh'
 
 async function installed(set: ProgramSet, say: (line: string) => void): Promise<string> {
   const result = await installOnce(set, { cacheDirectory: cacheDirectory(), onProgress: say })
@@ -132,7 +106,8 @@ function rootSet(name: string, debianPackages: readonly string[]): ProgramSet {
         async install(directory, say) {
           say('creating it with mmdebstrap, which takes about half a minute, once')
           const root = join(directory, 'root')
-          const hook = `--customize-hook=${customize}`
+          const script = labScriptPath(customize).replaceAll("'", String.raw`'\''`)
+          const hook = `--customize-hook=sh '${script}' "$1" ${etcdUserId} ${opsUserId}`
           await runCommand(
             'mmdebstrap',
             ['--variant=minbase', `--include=${debianPackages.join(',')}`, hook, 'trixie', root],

@@ -1,6 +1,7 @@
 import type { HostOfLab, HostsLab } from './handle.ts'
 import { clientPort } from './member.ts'
 import { hostAndPort } from './names.ts'
+import { labScript } from '../script.ts'
 
 /** The port for clients other than Quorate. It is in no inventory and in no setting of etcd. */
 const sidePort = 12_379
@@ -11,9 +12,10 @@ const sidePort = 12_379
  * each host redirects to its member.
  */
 export async function sealHosts(lab: HostsLab): Promise<HostsLab> {
+  const argv = ['sh', '-c', labScript('hosts/seal.sh'), 'seal', `${sidePort}`, `${clientPort}`]
   await Promise.all(
     lab.hosts.map(async ({ name }) => {
-      const { code, stderr } = await lab.run(name, ['sh', '-c', script])
+      const { code, stderr } = await lab.run(name, argv)
       if (code !== 0) throw new Error(`Lab host ${name} could not be sealed: ${stderr.trim()}`)
     }),
   )
@@ -32,30 +34,3 @@ export async function sealHosts(lab: HostsLab): Promise<HostsLab> {
     host: (name) => aside(lab.host(name)),
   }
 }
-
-/** The directory is mounted onto itself, so a member may run meanwhile. No rename leads into such a mount or out of it. */
-const script = `set -e
-install -d -m 700 -o etcd -g etcd /var/lib/etcd
-install -d -m 700 /var/lib/etcd/lost+found
-cat >/etc/side-port.nft <<RULES
-table inet side {
-  chain prerouting {
-    type nat hook prerouting priority dstnat;
-    tcp dport ${sidePort} redirect to :${clientPort}
-  }
-}
-RULES
-cat >/etc/systemd/system/seal.service <<UNIT
-[Unit]
-Before=etcd.service ssh.service
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=mount --bind /var/lib/etcd /var/lib/etcd
-ExecStart=nft -f /etc/side-port.nft
-[Install]
-WantedBy=multi-user.target
-UNIT
-systemctl --quiet enable --now seal.service
-mountpoint -q /var/lib/etcd
-`

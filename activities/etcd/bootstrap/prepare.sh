@@ -1,12 +1,22 @@
 #!/bin/sh
-# Arguments: user ("?" for `etcd` if that user exists), data directory, directory of the configuration, binDir, the
-# version's directory or "", the directory of a separate log or "". etcd creates the log directory itself, and needs a
-# writable parent directory for that (source: `Create` in etcd's wal package, 3.4 to 3.7). The last line of the output is
-# the user, or "" if none was chosen.
+# Creates the user and the directories for a member of a new cluster.
+#
+# etcd creates the log directory itself, and needs a writable parent directory for that.
+# Source: `Create` in etcd's wal package, 3.4 to 3.7.
+#
+# Arguments: USER DATA CONFIG BIN VERSION LOGS
+#   USER      the user of etcd; "?" means `etcd` if that user exists
+#   DATA      the data directory
+#   CONFIG    the directory of the configuration
+#   BIN       binDir; if it is missing, it becomes a link to VERSION
+#   VERSION   the directory of the version, or ""
+#   LOGS      the directory of a separate log, or ""
+# Output: the last line is the user, or "" if none was chosen.
+# Exit code: 80 the data directory is not empty.
 
 . ../host/prepare-function.sh
-refuse() { echo "$2" >&2; exit 80; }
 user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6
+refuse() { echo "$2" >&2; exit 80; }
 root=no; [ "$(id -u)" -ne 0 ] || root=yes
 if [ "$user" = '?' ]; then user=; id etcd >/dev/null 2>&1 && user=etcd; fi
 [ "$root" = yes ] || user=

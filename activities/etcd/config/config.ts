@@ -13,6 +13,7 @@ import {
   memberConfigurable,
   settingsChangeable,
 } from './preconditions.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const written = z.strictObject({
   path: z.string().describe('The file'),
@@ -130,22 +131,7 @@ async function runScript(
   await context.host(host).job(jobKey(context), { argv, ...input }, { signal: context.signal })
 }
 
-/**
- * Writes the file. The first write of a run keeps a copy of the former file. The new file gets the same owner and mode,
- * and replaces the old one by a rename.
- */
-const writeScript = String.raw`
-path=$1; kept=$2; new=$path.quorate-new; shift 2
-mkdir -p "$(dirname "$path")" || exit 1
-if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
-  if [ -e "$path" ]; then cp -p "$path" "$kept.half" && mv "$kept.half" "$kept" || exit 1
-  else : >"$kept.none" || exit 1; fi
-fi
-rm -f "$new"
-if [ -e "$path" ]; then cp -p "$path" "$new" || exit 1; fi
-cat >"$new" && mv "$new" "$path" || exit 1
-"$@"
-`
+const writeScript = shellScript('etcd/config/write-config.sh')
 
 const restoreScript = String.raw`
 path=$1; kept=$2; shift 2

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Shell functions: `find_etcd`, and `print_settings`, which prints each argument of that process
-# after `-`, and each variable after `+`.
+# Defines a function for the settings of a running etcd, and includes `find_etcd`.
+#
+#   print_settings   prints each argument of $process after `-`, each of its ETCD_ variables after `+`, and then `.`
 
 . ../inspect/find-etcd.sh
 print_settings() {

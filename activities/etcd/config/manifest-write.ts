@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { manifestFunctions } from './manifest-place.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A host, and how etcd runs there. */
 export interface PodHost {
@@ -53,28 +53,7 @@ async function runScript(
   await context.host(host).job(jobKey(context), command, { signal: context.signal })
 }
 
-/** Both keep the former manifest of a run outside the kubelet's folder. Arguments: manifest, the name of its copy. */
 export const manifestScripts = {
-  /** A third argument is the SHA-256 of the text that the new one was made from. */
-  write: String.raw`${manifestFunctions}
-kept=$next.quorate-$2
-umask 077
-mkdir -p "$store" || exit 1
-from=$(starts_from)
-cat >"$store/.new" || exit 1
-[ "$(cat "$from" 2>/dev/null | sha256sum | cut -c 1-64)" = "$3" ] ||
-  { rm -f "$store/.new"; fail "somebody changed $from while the run was preparing new settings. Nothing was changed: retry"; }
-if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
-  if [ -e "$from" ]; then cp -p "$from" "$kept.half" && mv "$kept.half" "$kept" || exit 1
-  else : >"$kept.none" || exit 1; fi
-fi
-plan_next "$store/.new"
-`,
-  restore: String.raw`${manifestFunctions}
-kept=$next.quorate-$2
-if [ -e "$kept" ]; then
-  if cmp -s "$manifest" "$kept"; then rm -f "$next.replaces" && rm -f "$next" "$kept"
-  else cp -p "$kept" "$store/.new" && plan_next "$store/.new" && rm -f "$kept"; fi
-elif [ -e "$kept.none" ]; then rm -f "$next.replaces" "$next" && rm -f "$kept.none"; fi
-`,
+  write: shellScript('etcd/config/write-manifest.sh'),
+  restore: shellScript('etcd/config/restore-manifest.sh'),
 } as const

@@ -1,6 +1,11 @@
 #!/bin/sh
-# Prints pid, servers, port and state of each API server. A flag can be one word or two. With curl, a server counts as
-# closed if its /readyz returns 5xx. The codes 401 and 403 count as ready, because they only mean that it needs a login.
+# Lists the API servers that run on a host.
+#
+# A flag can be one word or two. With curl, a server counts as closed if its /readyz returns 5xx. The codes 401 and 403
+# count as ready, because they only mean that it needs a login.
+#
+# Arguments: none
+# Output: a line for each server, with tabs between PID, the value of --etcd-servers, PORT and STATE.
 
 . ../../host/inspect/port-state.sh
 ready() {

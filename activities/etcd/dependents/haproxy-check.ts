@@ -14,4 +14,4 @@ export const checkInPlaceOf = (path: string): readonly string[] => [
   path,
 ]
 
-const checkScript = shellScript('etcd/dependents/haproxy-check-check.sh')
+const checkScript = shellScript('etcd/dependents/haproxy-check.sh')

@@ -3,9 +3,9 @@ import { posix } from 'node:path'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { putFile } from '../../host/files/put-file.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A configuration file of another program on a host. */
 export interface FilePlace {
@@ -104,46 +104,4 @@ echo "$there$owed"
 [ "$there" = - ] || cat -- "$1"
 `
 
-/**
- * Arguments: path, stem, run, `now` or `later`, number of words in the check, the check, the reload. The file
- * `STEM.quorate-unloaded` exists from the replacement to the reload, so a retry after an interruption reloads as well.
- */
-const replaceScript = `${putFile}${String.raw`
-path=$1; stem=$2; kept=$2.quorate-$3; loaded=$4; words=$5; shift 5
-new=$stem.quorate-new; mark=$stem.quorate-unloaded; before=$stem.quorate-before
-mkdir -p "$(dirname "$path")" || exit 1
-rm -f "$new"
-if [ -e "$path" ]; then cp -p "$path" "$new" || exit 1; fi
-cat >"$new" || exit 1
-checked() (
-  count=$1; shift
-  [ "$count" -gt 0 ] || exit 0
-  left=$(($# - count)); i=0
-  while [ "$i" -lt "$count" ]; do word=$1; shift; set -- "$@" "$word"; i=$((i + 1)); done
-  shift "$left"
-  command -v "$1" >/dev/null 2>&1 || { echo "not checked: there is no $1"; exit 0; }
-  "$@" "$new"
-)
-if ! checked "$words" "$@" >&2; then
-  rm -f "$new"
-  echo "the new $path is invalid, and nothing was changed" >&2
-  exit 80
-fi
-shift "$words"
-if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
-  if [ -e "$path" ]; then cp -p "$path" "$kept.half" && mv "$kept.half" "$kept" || exit 1
-  else : >"$kept.none" || exit 1; fi
-fi
-rm -f "$before"
-if [ -e "$path" ]; then cp -p "$path" "$before" || exit 1; fi
-: >"$mark" && put "$new" "$path" || exit 1
-if [ "$#" -gt 0 ] && ! "$@" >&2; then
-  if [ -e "$before" ]; then put "$before" "$path"; else rm -f "$path"; fi
-  [ ! -e "$path" ] || "$@" >/dev/null 2>&1
-  rm -f "$mark"
-  echo "$1 failed with the new $path: the former one was put back" >&2
-  exit 81
-fi
-rm -f "$before"
-[ "$loaded" = later ] || rm -f "$mark"
-`}`
+const replaceScript = shellScript('etcd/dependents/replace-file.sh')

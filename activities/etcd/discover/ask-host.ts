@@ -4,9 +4,9 @@ import type { AskedHost } from './clusters.ts'
 import { type EtcdOnHost, etcdsOn } from './etcd-on-host.ts'
 import { type HostLook, hostLook, partsOf } from './host-look.ts'
 import type { LoggedIn } from './log-in.ts'
-import { lookScript, membersScript, moreScript } from './look-script.ts'
 import { type FoundMembership, membershipIn, membersQuestion } from './membership.ts'
 import { rancherEtcds } from './rancher.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A host that has answered, and its open connection. */
 export interface Answered extends Omit<AskedHost, 'name'> {
@@ -51,3 +51,7 @@ async function membershipsFrom(
   )
   return new Map(answers.flat())
 }
+
+const lookScript = shellScript('etcd/discover/look.sh')
+const moreScript = shellScript('etcd/discover/look-more.sh')
+const membersScript = shellScript('etcd/discover/ask-members.sh')

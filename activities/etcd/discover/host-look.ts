@@ -1,4 +1,4 @@
-/** The parsed output of `lookScript` and `moreScript` from one host. */
+/** The parsed output of look.sh and look-more.sh from one host. */
 export interface HostLook {
   readonly addresses: readonly string[]
   readonly processes: readonly Process[]

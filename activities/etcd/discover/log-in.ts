@@ -4,8 +4,8 @@ import { UnknownHostKeyError } from '../../host/ssh/connect.ts'
 import { createHosts } from '../../host/ssh/hosts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { partsOf, valuesIn } from './host-look.ts'
-import { loginScript } from './look-script.ts'
 import type { SshRoute } from './ssh-target.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A host that this machine has logged in to. */
 export interface LoggedIn {
@@ -83,3 +83,5 @@ async function read(host: RemoteHost, sudo: boolean, argv: readonly string[]): P
   if (exited.code === 0) return exited.stdout
   throw new ActionError(`${host.name} could not be looked at: ${whyFailed(exited)}.`)
 }
+
+const loginScript = shellScript('etcd/discover/login.sh')

@@ -1,23 +1,33 @@
 #!/bin/sh
-# Reads more of a host. Arguments: pairs of a kind and a path.
+# Reads the files and directories that the output of look.sh has named.
+#
+# Arguments: pairs of KIND and PLACE. The kinds:
+#   file           prints the file
+#   real           prints the path without links
+#   data           prints the owner of the directory if it holds data
+#   certificates   prints the certificates in the directory, and the paths of the keys that can be read
+# Output: parts, as look-functions.sh describes.
 
 . ./look-functions.sh
 while [ "$#" -gt 1 ]; do
-  case $1 in
-    file) file file "$2" ;;
-    real) part "real $2"; readlink -f -- "$2" ;;
+  kind=$1 place=$2
+  case $kind in
+    file) file file "$place" ;;
+    real) part "real $place"; readlink -f -- "$place" ;;
     data)
-      if [ -n "$(ls -A -- "$2" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then
-        part "data $2"
-        ls -ldL -- "$2" | { read -r _ _ user group _; echo "$user:$group"; }
+      # shellcheck disable=SC2010 # It only matters whether any name is left.
+      if [ -n "$(ls -A -- "$place" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then
+        part "data $place"
+        # shellcheck disable=SC2012 # No name is read, and `stat` differs between systems.
+        ls -ldL -- "$place" | { read -r _ _ user group _; echo "$user:$group"; }
       fi ;;
     certificates)
-      for path in "$2"/*.crt "$2"/*.pem "$2"/*.cert; do
+      for path in "$place"/*.crt "$place"/*.pem "$place"/*.cert; do
         case $path in *key*) continue ;; esac
         if [ -f "$path" ]; then file file "$path"; fi
       done
-      part "keys $2"
-      for path in "$2"/*.key "$2"/*key*.pem; do if [ -f "$path" ] && [ -r "$path" ]; then printf '%s\n' "$path"; fi; done ;;
+      part "keys $place"
+      for path in "$place"/*.key "$place"/*key*.pem; do if [ -f "$path" ] && [ -r "$path" ]; then printf '%s\n' "$path"; fi; done ;;
   esac
   shift 2
 done

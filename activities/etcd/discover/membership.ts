@@ -18,7 +18,7 @@ export interface FoundMembership {
   readonly certain: boolean
 }
 
-/** The arguments of `membersScript` for a running etcd. */
+/** The arguments of ask-members.sh for a running etcd. */
 export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
   const file = (flag: string) => settings.get(flag) ?? ''
   const listening = urlsOf(settings.get('listen-client-urls'))
@@ -36,7 +36,7 @@ const isLocal = (url: string): boolean => URL.canParse(url) && isLoopback(new UR
 export const urlsOf = (list: string | undefined): readonly string[] =>
   (list ?? '').split(',').flatMap((url) => (url.trim() === '' ? [] : [url.trim()]))
 
-/** Reads the answer of `membersScript`. Undefined if the member did not answer. */
+/** Reads the answer of ask-members.sh. Undefined if the member did not answer. */
 export function membershipIn(output: string): FoundMembership | undefined {
   const answers = partsOf(output).flatMap((part) => membersOf(part) ?? [])
   return answers.length === 0 ? undefined : { members: answers, certain: true }

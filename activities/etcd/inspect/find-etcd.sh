@@ -1,5 +1,9 @@
 #!/bin/sh
-# A shell function. `find_etcd DATA-DIRECTORY` sets `$process` to the directory in /proc of the etcd that uses the data.
+# Defines a function that finds the process of a member.
+#
+#   find_etcd DATA_DIRECTORY   sets $process to the directory in /proc of the etcd that uses the data; fails if there is none
+#
+# It overwrites $db, $name and $fd.
 
 find_etcd() {
   db=$1/member/snap/db
@@ -7,6 +11,7 @@ find_etcd() {
   for process in /proc/[0-9]*; do
     { read -r name <"$process/comm"; } 2>/dev/null || continue
     case $name in etcd | etcd[!a-z]*) ;; *) continue ;; esac
+    # shellcheck disable=SC3013 # dash, bash and busybox have -ef, and POSIX has it since 2024.
     for fd in "$process"/fd/*; do [ "$fd" -ef "$db" ] && return 0; done
   done
   return 1

@@ -70,7 +70,7 @@ function peersOf(cluster: Cluster, { host, former }: z.output<typeof shared.inpu
     .filter((one) => one.former !== one.address)
 }
 
-const changeScript = shellScript('etcd/readdress/redirect-change.sh')
+const changeScript = shellScript('etcd/readdress/redirect.sh')
 
 /** Returns the reason why a host cannot redirect addresses, or `undefined`. Changes nothing. */
 export async function checkRedirect(

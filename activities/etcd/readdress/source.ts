@@ -5,7 +5,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hasPrograms } from './has-programs.ts'
-import { routeTo } from './route-to.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /**
  * A connection from an address that its host has lost hangs for minutes, because etcd does not notice that nobody answers.
@@ -37,15 +37,4 @@ export const source = defineAction({
   },
 })
 
-/** Arguments: former address, new address, peers. 187 marks our routes, as in etcd.redirect. */
-const script = String.raw`
-${routeTo}
-former=$1 address=$2; shift 2
-for peer; do
-  route_to "$peer" || exit 1
-  [ "$src" = "$former" ] || continue
-  ip "$family" route replace "$peer" ${'$'}{via:+via "$via"} dev "$dev" src "$address" proto 187 || exit 1
-  echo "$peer"
-done
-exit 0
-`
+const script = shellScript('etcd/readdress/source.sh')

@@ -1,19 +1,18 @@
 import { basename, dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { ownerFunction } from '../../host/files/shell-functions.ts'
 import { uploadFile } from '../upgrade/upload.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { unlessProblems } from '../../common/answer.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { putFile } from '../../host/files/put-file.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { findTlsPaths } from '../config/mounts.ts'
 import { keptSuffix, stagedSuffix, tlsFlags, tlsUses, withChanges } from './certificate-settings.ts'
 import { readNewFiles } from './new-files.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -130,40 +129,8 @@ async function rename(context: ActionContext, asked: CertificatesInput, script: 
   return stdout.split('\n').filter(Boolean)
 }
 
-/** Arguments: data directory, suffix, then for each file its final path and the mode to use if that does not exist. */
-const ownScript = `${ownerFunction}${String.raw`
-data=$1; suffix=$2; shift 2
-while [ "$#" -gt 0 ]; do
-  if [ -e "$1" ]; then
-    chown "$(owner_of "$1")" "$1$suffix" || exit 1
-    chmod "$(stat -c %a "$1" 2>/dev/null || stat -f %Lp "$1")" "$1$suffix" || exit 1
-  else
-    chown "$(owner_of "$data")" "$1$suffix" && chmod "$2" "$1$suffix" || exit 1
-  fi
-  shift 2
-done
-`}`
+const ownScript = shellScript('etcd/reconfigure/own-certificates.sh')
 
-/** Arguments: suffix of new files, suffix of former files, paths. Can be repeated. Prints the paths of replaced files. */
-const putScript = `${putFile}${String.raw`
-staged=$1; kept=$2; shift 2
-for path in "$@"; do
-  [ -e "$path$staged" ] || { [ ! -e "$path$kept" ] && [ ! -e "$path$kept.none" ] || echo "$path"; continue; }
-  if [ ! -e "$path$kept" ] && [ ! -e "$path$kept.none" ]; then
-    if [ -e "$path" ]; then cp -p "$path" "$path$kept.half" && mv "$path$kept.half" "$path$kept" || exit 1
-    else : >"$path$kept.none" || exit 1; fi
-  fi
-  put "$path$staged" "$path" || exit 1
-  echo "$path"
-done
-`}`
+const putScript = shellScript('etcd/reconfigure/put-certificates.sh')
 
-/** Has the same arguments as `putScript`. Prints the paths of restored files. */
-const restoreScript = `${putFile}${String.raw`
-staged=$1; kept=$2; shift 2
-for path in "$@"; do
-  rm -f "$path$staged"
-  if [ -e "$path$kept" ]; then put "$path$kept" "$path" || exit 1; echo "$path"
-  elif [ -e "$path$kept.none" ]; then rm -f "$path" "$path$kept.none" || exit 1; echo "$path"; fi
-done
-`}`
+const restoreScript = shellScript('etcd/reconfigure/restore-certificates.sh')

@@ -1,9 +1,16 @@
 #!/bin/sh
-# Arguments: the member's data directory, whose owner etcd runs as, then the result of `started`. The script replaces
-# `@DIR@`, `@CLIENT@` and `@PEER@` by the directory and the ports of the throw-away etcd.
+# Starts a throw-away etcd without data, to see whether it accepts some settings.
 #
 # etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
 # has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
+# `runThrowaway` provides the functions for a throw-away etcd, and $mark.
+#
+# Arguments: DATA TEXT COMMAND…
+#   DATA      the member's data directory; etcd runs as its owner
+#   TEXT      the text of @DIR@/etcd.yaml, or ""
+#   COMMAND   the command that starts etcd
+# In TEXT and COMMAND, `@DIR@`, `@CLIENT@` and `@PEER@` stand for the directory and the ports of the throw-away etcd.
+# Exit code: 85 etcd did not start; stderr has the end of its log.
 
 data=$1 text=$2
 shift 2
@@ -13,6 +20,7 @@ throwaway_data=$(mktemp -d "${TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
 throwaway_clean() { rm -rf "$throwaway_data"; }
 chmod 0700 "$throwaway_data"
 unset_settings
+# shellcheck disable=SC2154 # `runThrowaway` sets it.
 said() { grep -q -E "$1" "$mark.log"; }
 blink() { sleep 0.05 2>/dev/null || sleep 1; }
 tries=0

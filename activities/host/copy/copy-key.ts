@@ -7,7 +7,7 @@ import { shellCommand } from '../ssh/quote.ts'
 import type { Transfer } from './copy-transfer.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-const script = shellScript('host/copy/copy-key.sh')
+const script = shellScript('host/copy/authorize-key.sh')
 
 export const authorizeArgv = (
   tag: string,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ActionError } from '../../common/failure.ts'
-import { skipNonData } from '../files/places.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A directory cannot be the source or the destination of a copy. Nothing was changed. */
 export class UnfitDirectory extends ActionError {}
@@ -34,29 +34,7 @@ export interface CopyManifest {
   readonly entries: ReadonlyMap<string, ManifestEntry>
 }
 
-/** Lists a directory, or the one that a link leads to, without `lost+found` and Quorate's own entries. Arguments: ROOT MARK. */
-const script = `
-LC_ALL=C QUOTING_STYLE=literal TIME_STYLE=locale
-export LC_ALL QUOTING_STYLE TIME_STYLE
-set -f
-root=$1 mark=$2
-echo "user $(id -u)"
-[ -e "$root" ] || { echo absent; exit 0; }
-[ -d "$root" ] || { echo other; exit 0; }
-cd "$root" 2>/dev/null || { echo "unreadable ."; exit 0; }
-data() { find . ${skipNonData} "$@"; }
-[ ! -e "$mark" ] || echo incoming
-# One program finds out whether those below have anything to say.
-if [ -n "$(data -name '*[[:cntrl:]]*' -print -o ! -type d ! -type f -print 2>&1)" ]; then
-  data -print 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
-  data -name '*[[:cntrl:]]*' -print | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'
-  data ! -type d ! -type f -print | sed 's/^/odd /'
-fi
-data -type f -print | while IFS= read -r path; do
-  [ -r "$path" ] || [ ! -e "$path" ] || printf 'unreadable %s\\n' "$path"
-done
-data -exec ls -ld {} + 2>/dev/null
-echo end`
+const script = shellScript('host/copy/list-directory.sh')
 
 export const manifestArgv = (root: string): readonly string[] => [
   'sh',

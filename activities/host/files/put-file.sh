@@ -1,13 +1,18 @@
 #!/bin/sh
-# The shell function `put NEW PATH` replaces a file atomically by a rename. If the file itself is a mount point, for
-# example in a container, the function overwrites it instead, because after a rename the container would keep the old
-# file.
+# Defines functions that replace a file.
+#
+#   put NEW PATH         replaces PATH atomically by a rename, or overwrites it if it is a mount point
+#   mounted_alone PATH   succeeds if the file itself is mounted somewhere, for example in a container
+#
+# After a rename, a container would keep the old file. Both functions overwrite $mounts, $root and $point.
 # Source: mount(8), "Bind mount operation"; proc_pid_mountinfo(5).
 
 mounted_alone() {
+  # shellcheck disable=SC2013 # These paths have no blanks.
   for mounts in $(grep -slF -- "/$(basename -- "$1") " /proc/[0-9]*/mountinfo); do
     root=$(dirname "$mounts")/root
     while read -r _ _ _ _ point _; do
+      # shellcheck disable=SC3013 # dash, bash and busybox have -ef, and POSIX has it since 2024.
       [ ! "$root$point" -ef "$1" ] || return 0
     done <"$mounts"
   done

@@ -1,4 +1,5 @@
 import type { RemoteHost } from '../ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /**
  * Returns the addresses (`IP:PORT`) that a host cannot listen on, with the reason. Starts etcd's TCP gateway on each
@@ -18,16 +19,4 @@ export async function findUnbindable(
   })
 }
 
-/** Arguments: etcd, addresses. Prints `ADDRESS REASON` for each address that fails. */
-const script = String.raw`
-etcd=$1; shift
-pids=
-trap '[ -z "$pids" ] || kill $pids 2>/dev/null' EXIT
-trap 'exit 1' HUP INT TERM
-for address; do
-  said=$({ "$etcd" gateway start --listen-addr="$address" --endpoints=127.0.0.1:1 </dev/null 2>&1 & echo "pid $!"; } |
-    sed '/ready to proxy/q')
-  pids="$pids $(printf '%s\n' "$said" | sed -n 's/^pid //p')"
-  case $said in *'ready to proxy'*) ;; *) printf '%s %s\n' "$address" "$(printf '%s\n' "$said" | grep -v '^pid ' | tail -n 1)" ;; esac
-done
-`
+const script = shellScript('host/inspect/bindable.sh')

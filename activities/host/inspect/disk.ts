@@ -1,5 +1,6 @@
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export interface Disk {
   readonly freeBytes: number
@@ -20,21 +21,6 @@ export async function readDisk(host: RemoteHost, directory: string): Promise<Dis
   return { freeBytes: Number(freeKiB) * 1024, totalBytes: Number(totalKiB) * 1024, mountedOn }
 }
 
-/**
- * Shell functions for a path that may not exist yet. `existing PATH` prints the nearest existing directory.
- * `disk_of PATH` prints `TOTAL-KIB FREE-KIB MOUNT-POINT`. It finds the columns of `df` by the percentage, because names
- * of file systems may contain blanks.
- */
-export const diskFunctions = String.raw`
-existing() {
-  there=$1
-  while [ ! -d "$there" ]; do there=$(dirname "$there"); done
-  printf '%s\n' "$there"
-}
-disk_of() {
-  df -Pk "$(existing "$1")" |
-    awk 'NR > 1 { for (i = 5; i <= NF; i++) if ($i ~ /^[0-9]+%$/) { print $(i - 3), $(i - 1), $(i + 1); exit } }'
-}
-`
+export const diskFunctions = shellScript('host/inspect/disk-functions.sh')
 
 const script = `${diskFunctions}disk_of "$1"`

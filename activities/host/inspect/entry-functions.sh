@@ -1,9 +1,9 @@
 #!/bin/sh
-# Shell functions that start no program.
+# Defines functions for the entries of a data directory. They start no program.
 #
-#   is_data ENTRY          the entry of a data directory exists, and is neither `lost+found` nor Quorate's own
-#   holds_data DIR         some entry is data
-#   find_kept DIR SUFFIX   sets `kept_dir` to the existing copy with that suffix; fails if there is none
+#   is_data ENTRY          the entry exists, and is neither `lost+found` nor Quorate's own
+#   holds_data DIR         some entry is data; overwrites $held
+#   find_kept DIR SUFFIX   sets $kept_dir to the existing copy with that suffix; fails if there is none
 
 is_data() {
   case ${1##*/} in . | .. | lost+found | .quorate*) return 1 ;; esac

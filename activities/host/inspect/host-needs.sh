@@ -1,12 +1,18 @@
 #!/bin/sh
-# Arguments: pairs of `program NAME` and `path PATH`. Prints one word for each. A missing path is judged by the nearest
-# directory above it. `test -w` is false on a read-only file system, also for root (access(2), EROFS).
+# Tells whether a host has some programs and can write to some paths.
+#
+# A missing path is judged by the nearest directory above it. `test -w` is false on a read-only file system, also for
+# root. Source: access(2), EROFS.
+#
+# Arguments: pairs of KIND and NEED, either `program NAME` or `path PATH`
+# Output: one word for each pair: ok, missing, closed or full.
 
 while [ "$#" -gt 1 ]; do
-  if [ "$1" = program ]; then
-    if command -v "$2" >/dev/null 2>&1; then echo ok; else echo missing; fi
+  kind=$1 need=$2
+  if [ "$kind" = program ]; then
+    if command -v "$need" >/dev/null 2>&1; then echo ok; else echo missing; fi
   else
-    at=$2
+    at=$need
     while [ ! -e "$at" ] && [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); done
     if [ ! -w "$at" ]; then echo closed
     elif df -Pk "$at" 2>/dev/null | awk 'NR == 2 && $2 > 0 && $4 == 0 { full = 1 } END { exit !full }'; then echo full

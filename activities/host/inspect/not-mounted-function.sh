@@ -1,6 +1,10 @@
 #!/bin/sh
-# A shell function. `not_mounted PATH…` prints a directory at or above one of the paths that the host mounts at its boot,
-# and that is not mounted now. Source: fstab(5), systemd.mount(5), and field 5 in proc_pid_mountinfo(5).
+# Defines a function that finds a missing mount.
+#
+#   not_mounted PATH…   prints a directory at or above one of the paths that the host mounts at its boot, and that is
+#                       not mounted now
+#
+# Source: fstab(5), systemd.mount(5), and field 5 in proc_pid_mountinfo(5).
 
 not_mounted() {
   [ -r /proc/self/mountinfo ] || return 0

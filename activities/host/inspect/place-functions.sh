@@ -1,13 +1,18 @@
 #!/bin/sh
-# Shell functions, with those of `entryFunctions`.
+# Defines functions that tell where the copies of a data directory lie.
 #
 #   is_fixed DIR           the directory exists and must stay: a link, a mount point, or its parent is not writable
 #   stem_of DIR            prints the path to which the suffix of a new copy is added
 #   home_of DIR            prints the directory in which new copies lie
 #   scratch_of DIR NAME    prints the path of a temporary directory, which no listing takes for a member's data
 #   data_kib DIR…          prints the size of the data in KiB
+#   is_mount DIR           the directory is a mount point
+#   real_path DIR          prints the path without links
+#   file_system PATH       prints the mount point that `df` shows
+#   mount_points           prints all mount points, on Linux
 #
-# `df` shows no bind mount within one file system. Source: proc_pid_mountinfo(5), field 5.
+# They overwrite $held and $measured. `df` shows no bind mount within one file system.
+# Source: proc_pid_mountinfo(5), field 5.
 
 . ./entry-functions.sh
 mount_points() { cut -d ' ' -f 5 /proc/self/mountinfo | sed 's/\\040/ /g; s/\\134/\\/g'; }

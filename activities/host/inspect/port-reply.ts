@@ -59,4 +59,4 @@ function addressOf(hex: string): string {
     : bareAddress(bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:'))
 }
 
-const probeScript = shellScript('host/inspect/port-reply-probe.sh')
+const probeScript = shellScript('host/inspect/port-reply.sh')

@@ -2,8 +2,7 @@ import { bytesText } from '../../../dsl/util/duration.ts'
 import { type Answer, no, unknown, unlessProblems } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
-import { diskFunctions } from './disk.ts'
-import { placeFunctions } from './place-functions.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** Something that is about to be written on a host. */
 export interface Need {
@@ -66,15 +65,4 @@ export async function measureSize(host: RemoteHost, path: string): Promise<numbe
   return exited.stdout.trim() === '' ? undefined : Number(exited.stdout)
 }
 
-const script = String.raw`${diskFunctions}${placeFunctions}
-[ -z "$1" ] || [ -x "$1" ] || exit 80
-shift
-while [ $# -gt 0 ]; do
-  place=$2
-  [ "$1" = in ] || place=$(home_of "$2")
-  place=$(existing "$place")
-  if [ -w "$place" ]; then writable=yes; else writable=no; fi
-  printf '%s %s\t%s\n' "$writable" "$(disk_of "$place")" "$place"
-  shift 2
-done
-`
+const script = shellScript('host/inspect/room.sh')

@@ -1,5 +1,10 @@
 #!/bin/sh
-# The shell function `ends_with_login` succeeds if logind will kill this process at the end of the login.
+# Defines functions that tell whether logind will kill this process.
+#
+#   in_login          the process is in the scope of a login
+#   ends_with_login   logind will kill it at the end of the login
+#
+# They overwrite $group, $user, $all, $only, $spared, $settings, $name and $value.
 # Source: logind.conf(5), KillUserProcesses=, KillOnlyUsers= and KillExcludeUsers=.
 
 in_login() {
@@ -10,7 +15,7 @@ in_login() {
 } 2>/dev/null
 ends_with_login() {
   in_login || return 1
-  user=$(id -un) all=no only= spared=
+  user=$(id -un) all=no only='' spared=''
   settings=$(loginctl show-session -p KillUserProcesses -p KillOnlyUsers -p KillExcludeUsers) || return 1
   while IFS='=' read -r name value; do
     case $name in KillUserProcesses) all=$value ;; KillOnlyUsers) only=$value ;; KillExcludeUsers) spared=$value ;; esac

@@ -1,5 +1,9 @@
 #!/bin/sh
-# `find_job KEYDIR NAME` sets `keydir` to the directory of the job for the host with that name.
+# Defines a function that finds the directory of a job.
+#
+#   find_job KEYDIR NAME   sets $keydir to the directory for the host with that name. Sets $apart to " apart" if another
+#                          host of the inventory on the same machine has KEYDIR, else to "".
+# shellcheck disable=SC2034 # The scripts that include this file read the variables.
 
 find_job() {
   keydir=$1 apart=

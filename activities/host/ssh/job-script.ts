@@ -1,4 +1,3 @@
-import { leaveLogin } from './login-end.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
@@ -21,37 +20,7 @@ export const stampFunction = shellScript('host/ssh/stamp-function.sh')
 
 export const findJobFunction = shellScript('host/ssh/find-job-function.sh')
 
-/**
- * Creates the directory of try N, runs the command in a session of its own, and stores its exit code. Arguments: KEYDIR
- * N STDIN RECORD ARGV…
- */
-const runner = `
-umask 077
-${stampFunction}
-${leaveLogin}
-keydir=$1 n=$2 stdin=$3 record=$4
-shift 4
-leave_login "$1"
-dir=$keydir/$n
-mkdir "$dir" 2>/dev/null || { [ -z "$stdin" ] || rm -f "$stdin"; exit 0; }
-now=$(date -u '+%s %Y-%m-%dT%H:%M:%SZ')
-input=/dev/null
-[ -z "$stdin" ] || input=$dir/stdin
-printf '%s %s\\n' "$$" "$(stamp $$)" >"$dir/pid.new" &&
-  mv "$dir/pid.new" "$dir/pid" &&
-  printf '%s\\n' "$record" >"$dir/job.json" &&
-  { [ -z "$stdin" ] || mv "$stdin" "$input"; } &&
-  : >"$dir/out" && : >"$dir/err" &&
-  echo >"$dir/code.new" &&
-  printf '%s %s %s\\n' "$n" "\${now#* }" "$$" >>"$keydir/started" ||
-  { rm -rf "$dir" "$stdin"; exit 1; }
-umask "$mask"
-unset mask
-( "$@" ) <"$input" >>"$dir/out" 2>>"$dir/err"
-code=$?
-umask 077
-[ -z "$stdin" ] || rm -f "$input"
-printf '%s %s %s\\n' "$code" "\${now%% *}" "$(date +%s)" 1<>"$dir/code.new" && mv "$dir/code.new" "$dir/code"`
+const runner = shellScript('host/ssh/job-runner.sh')
 
 const waiter = shellScript('host/ssh/job-waiter.sh')
 

@@ -1,17 +1,29 @@
 #!/bin/sh
-# Starts a job or attaches to it, waits for its end, and prints frames about it (see `job-frames.ts`).
-# Arguments: JOBS KEY HOST ATTEMPT STDINBYTES RUNNER RECORD ARGV…; with a negative STDINBYTES it only attaches.
-# Exit codes: 0 all frames printed; 91 the host cannot store a job; 92 stdin was incomplete; 93 the directory of the
-# try could not be created, and stderr contains the reason.
+# Starts a job or attaches to it, waits for its end, and prints frames about it.
+#
 # The ticker interrupts `wait` once a second by a signal, so that this process itself can print the progress.
+# job-script.ts describes the files of a job.
+#
+# Arguments: JOBS KEY HOST ATTEMPT BYTES RUNNER RECORD ARGV…
+#   JOBS           the directory of all jobs
+#   KEY            the name of the job's directory
+#   HOST           the name of the host in the inventory
+#   ATTEMPT        the ID of the caller's attempt, or `-`
+#   BYTES          the size of stdin; with a negative number the script only attaches
+#   RUNNER         the text of job-runner.sh
+#   RECORD ARGV…   the last arguments of the runner
+# Stdin: the input of the command.
+# Output: the frames that job-frames.ts reads.
+# Exit codes: 0 all frames were printed; 91 the host cannot store a job; 92 stdin was incomplete; 93 the directory of
+# the try could not be created, and stderr contains the reason.
 
-mask=$(umask)
-export mask
-umask 077
 . ./stamp-function.sh
 . ./find-job-function.sh
 jobs=$1 keydir=$1/$2 host=$3 attempt=$4 bytes=$5 runner=$6 apart=
 shift 6
+mask=$(umask)
+export mask
+umask 077
 keep() { if [ -d "$keydir" ]; then touch "$keydir" 2>/dev/null; else mkdir -p "$keydir" || exit 91; fi; }
 if [ "$bytes" -ge 0 ]; then
   keep
@@ -68,7 +80,7 @@ else
     cat >"$stdin" || { rm -f "$stdin"; exit 91; }
     [ $(($(wc -c <"$stdin"))) -eq "$bytes" ] || { rm -f "$stdin"; exit 92; }
   fi
-  detach=nohup
+  detach='nohup'
   command -v setsid >/dev/null 2>&1 && detach=setsid
   trap : USR1
   $detach sh -c "$runner" quorate-job "$keydir" "$n" "$stdin" "$@" </dev/null >/dev/null 2>&1 &

@@ -1,19 +1,28 @@
 #!/bin/sh
+# Joins stdin and stdout to a TCP port, with the first program that the host has.
+#
 # socat and nc do not say when they have connected, so they connect once before.
+#
+# Arguments: ADDRESS PORT PERL PYTHON BASH
+#   PERL PYTHON BASH   the text of a relay in each language
+# Output: `open` and then the data, or `failed`, or `none` if the host has no program for it.
 
+address=$1 port=$2 perl=$3 python=$4 bash=$5
 LC_ALL=C; export LC_ALL; unset BASH_ENV
 has() { command -v "$1" >/dev/null 2>&1; }
-if has perl && perl -e 'use Socket "getaddrinfo"' 2>/dev/null; then exec perl -e "$3" -- "$1" "$2"; fi
-if has python3 && python3 -I -S -c 'import select, socket' 2>/dev/null; then exec python3 -I -S -c "$4" "$1" "$2"; fi
-if has bash; then exec bash --norc -c "$5" quorate-relay "$1" "$2"; fi
+if has perl && perl -e 'use Socket "getaddrinfo"' 2>/dev/null; then exec perl -e "$perl" -- "$address" "$port"; fi
+if has python3 && python3 -I -S -c 'import select, socket' 2>/dev/null; then exec python3 -I -S -c "$python" "$address" "$port"; fi
+if has bash; then exec bash --norc -c "$bash" quorate-relay "$address" "$port"; fi
 if has socat; then
-  case $1 in *:*) to="TCP6:[$1]:$2" ;; *) to="TCP:$1:$2" ;; esac
+  case $address in *:*) to="TCP6:[$address]:$port" ;; *) to="TCP:$address:$port" ;; esac
   socat -u /dev/null "$to" || { echo failed; exit; }
   echo open; exec socat -t 0 - "$to,nodelay"
 fi
 for nc in ncat nc; do
   has "$nc" || continue
-  "$nc" -v -z "$1" "$2" >&2 || { echo failed; exit; }
-  echo open; exec "$nc" "$1" "$2"
+  "$nc" -v -z "$address" "$port" >&2 || { echo failed; exit; }
+  echo open
+  # shellcheck disable=SC2093 # The first program that exists replaces the script.
+  exec "$nc" "$address" "$port"
 done
 echo none

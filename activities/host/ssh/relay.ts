@@ -3,51 +3,14 @@ import type { ClientChannel } from 'ssh2'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { programText } from '../../common/program-text.ts'
 
 /** A connection from a host. `failed`: the host tried, and it gave this error. `cannot`: the host could not try. */
 export type Dialled = { readonly stream: Duplex } | { readonly failed: string } | { readonly cannot: string }
 
-const perl = String.raw`
-use Socket qw(:DEFAULT getaddrinfo IPPROTO_TCP TCP_NODELAY);
-$| = 1;
-my ($why, @all) = getaddrinfo($ARGV[0], $ARGV[1], { socktype => SOCK_STREAM });
-for (@all) {
-  my $s;
-  socket($s, $_->{family}, SOCK_STREAM, 0) && connect($s, $_->{addr}) or $why = "$!", next;
-  setsockopt($s, IPPROTO_TCP, TCP_NODELAY, 1);
-  binmode $_ for $s, STDIN, STDOUT;
-  print "open\n";
-  while (1) {
-    my $ready = '';
-    vec($ready, $_, 1) = 1 for 0, fileno $s;
-    select($ready, undef, undef, undef);
-    for ([\*STDIN, $s], [$s, \*STDOUT]) {
-      next unless vec($ready, fileno $_->[0], 1);
-      sysread($_->[0], my $data, 65536) or exit;
-      substr($data, 0, syswrite($_->[1], $data) || exit) = '' while length $data;
-    }
-  }
-}
-print "failed $why\n";
-`
+const perl = programText('host/ssh/relay.pl')
 
-const python = String.raw`
-import os, select, socket, sys
-try:
-    s = socket.create_connection((sys.argv[1], int(sys.argv[2])))
-except OSError as error:
-    print("failed", error.strerror)
-    sys.exit()
-s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-os.write(1, b"open\n")
-while True:
-    for ready in select.select([0, s.fileno()], [], [])[0]:
-        data = os.read(ready, 65536)
-        if not data:
-            sys.exit()
-        while data:
-            data = data[os.write(1 if ready else s.fileno(), data):]
-`
+const python = programText('host/ssh/relay.py')
 
 /** The reader of stdin is in the background and needs it as descriptor 4, or it would get /dev/null. */
 const bash = String.raw`

@@ -1,11 +1,16 @@
 #!/bin/sh
-# `stamp PID` prints the boot ID and the start time of a process, or nothing if it is dead. Needs no fork with /proc.
+# Defines a function that tells a process from a later one with the same number.
+#
+#   stamp PID   prints the boot ID and the start time of the process, or nothing if it is dead
+#
+# It needs no fork with /proc. It overwrites $boot and $stat.
 
 stamp() {
   if [ -r "/proc/$1/stat" ]; then
     read -r boot </proc/sys/kernel/random/boot_id
     read -r stat <"/proc/$1/stat"
     stat=${stat##*) }
+    # shellcheck disable=SC2086 # The fields are split into words. They are numbers and one letter.
     set -- $stat
     [ "$1" = Z ] || echo "$boot:${20}"
   else

@@ -6,6 +6,7 @@ import { installOnce, type ProgramSet } from '../../programs/install.ts'
 import type { KubernetesPrograms } from '../../programs/kubernetes-programs.ts'
 import { runCommand } from '../../programs/run-command.ts'
 import { type Image, writeImage } from './image.ts'
+import { labScript } from '../../script.ts'
 
 /** The images that kubeadm's manifests name, as containerd keeps them on its disk. */
 export interface ImageStore {
@@ -44,6 +45,7 @@ export async function imageStore(
       programs: { etcd, etcdctl, etcdutl },
     })),
   ]
+  const script = labScript('hosts/kubeadm/import-images.sh')
   const recipe = JSON.stringify([images.map(({ reference }) => reference), script])
   const set: ProgramSet = {
     name: `hosts-images-${createHash('sha256').update(recipe).digest('hex').slice(0, 12)}`,
@@ -80,44 +82,3 @@ export async function imageStore(
 
 /** The servers of the script see no network, and end with it. Its mounts are not visible outside. */
 const isolated = ['--mount', '--propagation', 'private', '--net', '--pid', '--fork', '--kill-child']
-
-/**
- * Imports the archives with the hosts' containerd, and saves a snapshot of a new etcd. containerd keeps each layer only
- * unpacked, which halves the disks of the hosts.
- */
-const script = `set -eu
-root=$1 out=$2 etcd=$3 etcdctl=$4
-ip link set lo up
-mount -t tmpfs -o mode=755 tmpfs /mnt
-mkdir /mnt/upper /mnt/work /mnt/root "$out/containerd"
-mount -t overlay overlay -o "lowerdir=$root,upperdir=/mnt/upper,workdir=/mnt/work" /mnt/root
-mount -t proc proc /mnt/root/proc
-mount --rbind /dev /mnt/root/dev
-mount -t tmpfs tmpfs /mnt/root/run
-mkdir -p /mnt/root/var/lib/containerd
-mount --bind "$out/containerd" /mnt/root/var/lib/containerd
-cat >/mnt/root/etc/containerd/config.toml <<END
-version = 2
-disabled_plugins = ["io.containerd.grpc.v1.cri"]
-[plugins."io.containerd.internal.v1.opt"]
-  path = "/var/lib/containerd/opt"
-END
-until_done() {
-  waited=0
-  until "$@" >/dev/null 2>&1; do
-    [ "$waited" -lt 600 ] || { "$@" >&2; exit 1; }
-    waited=$((waited + 1))
-    sleep 0.1
-  done
-}
-chroot /mnt/root containerd >/mnt/containerd.log 2>&1 &
-containerd=$!
-"$etcd" --data-dir /mnt/etcd >/mnt/etcd.log 2>&1 &
-until_done chroot /mnt/root ctr version
-for archive in "$out"/archives/*.tar; do
-  chroot /mnt/root ctr --namespace k8s.io images import --discard-unpacked-layers - <"$archive"
-done
-until_done env ETCDCTL_API=3 "$etcdctl" snapshot save "$out/empty.db"
-kill "$containerd"
-wait "$containerd" || true
-`

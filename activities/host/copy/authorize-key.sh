@@ -1,15 +1,20 @@
 #!/bin/sh
-# Removes all lines that end with TAG from ~/.ssh/authorized_keys, and adds one with OPTIONS and KEY if they are given.
+# Adds the key of a transfer to ~/.ssh/authorized_keys, or removes it.
+#
 # The file is replaced only by one that was read back whole. The key expires after two hours, in the system's time zone,
 # which covers a change to summer time. Source: sshd(8), AUTHORIZED_KEYS FILE FORMAT.
-# Arguments: TAG [OPTIONS KEY].
+#
+# Arguments: TAG [OPTIONS KEY]
+#   TAG           all lines that end with it are removed
+#   OPTIONS KEY   the line to add
 
+tag=$1 options=$2 key=$3
 umask 077
 LC_ALL=C; export LC_ALL; unset TZ
 fail() { echo "$1" >&2; exit 1; }
 dir=$HOME/.ssh
 file=$dir/authorized_keys lock=$dir/.quorate-lock new=$dir/authorized_keys.quorate.$$
-[ $# -eq 3 ] || grep -q " $1\$" "$file" 2>/dev/null || exit 0
+[ $# -eq 3 ] || grep -q " $tag\$" "$file" 2>/dev/null || exit 0
 [ ! -L "$file" ] || fail 'it is a link, which Quorate does not change'
 [ ! -e "$file" ] || { [ -O "$file" ] && [ -w "$file" ]; } || fail 'it is read-only, or belongs to another user'
 [ -d "$dir" ] || mkdir -p "$dir" || exit 1
@@ -17,7 +22,7 @@ tries=0 missing=0
 until why=$(mkdir "$lock" 2>&1); do
   [ -d "$lock" ] || missing=$((missing + 1))
   tries=$((tries + 1))
-  [ "$missing" -lt 3 ] && [ "$tries" -le 100 ] || fail "$why"
+  if [ "$missing" -ge 3 ] || [ "$tries" -gt 100 ]; then fail "$why"; fi
   # Nothing holds the lock for five seconds, so its owner has died.
   [ "$tries" -ne 50 ] || rmdir "$lock" 2>/dev/null
   sleep 0.1 2>/dev/null || sleep 1
@@ -25,12 +30,12 @@ done
 trap 'rm -f "$new"; rmdir "$lock"' EXIT
 trap 'exit 1' HUP INT TERM XFSZ
 text=
-if [ -e "$file" ]; then text=$(sed "/ $1\$/d" "$file") && cp -p "$file" "$new" || exit 1; fi
+if [ -e "$file" ]; then text=$(sed "/ $tag\$/d" "$file") && cp -p "$file" "$new" || exit 1; fi
 if [ $# -eq 3 ]; then
   end=$(($(date +%s) + 7200))
   end=$(date -d "@$end" +%Y%m%d%H%M 2>/dev/null || date -r "$end" +%Y%m%d%H%M) || exit 1
-  text=$(printf '%s\n' ${text:+"$text"} "expiry-time=\"$end\",$2 $3 $1")
+  text=$(printf '%s\n' ${text:+"$text"} "expiry-time=\"$end\",$options $key $tag")
 fi
-printf '%s\n' "$text" >"$new" && [ "$(cat "$new")" = "$text" ] || fail 'a new one could not be written whole'
+{ printf '%s\n' "$text" >"$new" && [ "$(cat "$new")" = "$text" ]; } || fail 'a new one could not be written whole'
 sync "$new" 2>/dev/null || sync
 mv -f "$new" "$file"

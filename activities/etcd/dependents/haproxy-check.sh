@@ -1,5 +1,11 @@
 #!/bin/sh
-# Arguments: path of the present file, new file. The exit code 2 is fine: the file has no errors and no listener.
+# Checks a new configuration file of HAProxy, together with the other files of the HAProxy that reads the present one.
+#
+# Arguments: PATH NEW
+#   PATH   the present file
+#   NEW    the file to check in its place
+# Exit code: that of `haproxy -c`, or 0 without HAProxy. For a file that is checked alone, the code 2 becomes 0: the file
+# has no errors and no listener.
 
 path=$1; new=$2
 command -v haproxy >/dev/null 2>&1 || { echo "not checked: there is no haproxy"; exit 0; }
@@ -20,11 +26,13 @@ files_of() (
     done
   }
 )
+# shellcheck disable=SC2013 # These paths have no blanks.
 for process in $(grep -lx haproxy /proc/[0-9]*/comm 2>/dev/null); do
   process=$(basename "$(dirname "$process")")
   set --; read=
   while IFS= read -r file; do
     [ -n "$file" ] || continue
+    # shellcheck disable=SC3013 # dash, bash and busybox have -ef, and POSIX has it since 2024.
     if [ "$file" -ef "$path" ]; then file=$new; read=yes; fi
     set -- "$@" -f "$file"
   done <<END

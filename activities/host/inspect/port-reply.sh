@@ -1,6 +1,11 @@
 #!/bin/sh
-# Any reaction to the request counts, also the closed connection with which TLS rejects it. In /proc/net/tcp, state 0A is
+# Sends a request to some ports, all at once, and lists the host's own sockets with these port numbers.
+#
+# Any reaction counts, also the closed connection with which TLS rejects the request. In /proc/net/tcp, state 0A is
 # LISTEN, and the second queue of such a socket is its accept queue. Source: Linux, `get_tcp4_sock` in net/ipv4/tcp_ipv4.c.
+#
+# Arguments: pairs of ADDRESS and PORT
+# Output: `INDEX REPLY` for each pair. For each socket, `before ADDRESS PORT WAITING` and `after …`, in hex.
 
 . ./port-state.sh
 port_reply() {
@@ -25,7 +30,8 @@ wanted=$(numbers "$@")
 listeners before
 at=0
 while [ "$#" -gt 0 ]; do
-  echo "$at $(port_reply "$1" "$2")" &
+  address=$1 port=$2
+  echo "$at $(port_reply "$address" "$port")" &
   at=$((at + 1)); shift 2
 done
 wait

@@ -1,0 +1,54 @@
+#!/bin/sh
+# Checks a new configuration file, puts it in place and has it loaded. Restores the former file if the reload fails.
+#
+# STEM.quorate-unloaded exists from the replacement to the reload, so a retry after an interruption reloads as well.
+#
+# Arguments: PATH STEM RUN LOADED WORDS CHECK… RELOAD…
+#   PATH     the file
+#   STEM     the start of the names of the files that are kept beside it
+#   RUN      the key of the run; the former file is kept as STEM.quorate-RUN
+#   LOADED   `now`, or `later` if the program loads the file by itself
+#   WORDS    the number of words in CHECK
+#   CHECK    a command that gets the path of the new file as its last argument; may be empty
+#   RELOAD   a command that makes the program load the file; may be empty
+# Stdin: the new text.
+# Exit codes: 80 the check failed; 81 the reload failed.
+
+. ../../host/files/put-file.sh
+path=$1; stem=$2; kept=$2.quorate-$3; loaded=$4; words=$5; shift 5
+new=$stem.quorate-new; mark=$stem.quorate-unloaded; before=$stem.quorate-before
+mkdir -p "$(dirname "$path")" || exit 1
+rm -f "$new"
+if [ -e "$path" ]; then cp -p "$path" "$new" || exit 1; fi
+cat >"$new" || exit 1
+checked() (
+  count=$1; shift
+  [ "$count" -gt 0 ] || exit 0
+  left=$(($# - count)); i=0
+  while [ "$i" -lt "$count" ]; do word=$1; shift; set -- "$@" "$word"; i=$((i + 1)); done
+  shift "$left"
+  command -v "$1" >/dev/null 2>&1 || { echo "not checked: there is no $1"; exit 0; }
+  "$@" "$new"
+)
+if ! checked "$words" "$@" >&2; then
+  rm -f "$new"
+  echo "the new $path is invalid, and nothing was changed" >&2
+  exit 80
+fi
+shift "$words"
+if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
+  if [ -e "$path" ]; then cp -p "$path" "$kept.half" && mv "$kept.half" "$kept" || exit 1
+  else : >"$kept.none" || exit 1; fi
+fi
+rm -f "$before"
+if [ -e "$path" ]; then cp -p "$path" "$before" || exit 1; fi
+: >"$mark" && put "$new" "$path" || exit 1
+if [ "$#" -gt 0 ] && ! "$@" >&2; then
+  if [ -e "$before" ]; then put "$before" "$path"; else rm -f "$path"; fi
+  [ ! -e "$path" ] || "$@" >/dev/null 2>&1
+  rm -f "$mark"
+  echo "$1 failed with the new $path: the former one was put back" >&2
+  exit 81
+fi
+rm -f "$before"
+[ "$loaded" = later ] || rm -f "$mark"

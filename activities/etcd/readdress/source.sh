@@ -1,0 +1,19 @@
+#!/bin/sh
+# Makes a host connect to its peers from its new address.
+#
+# The protocol 187 marks our routes, as in redirect.sh.
+#
+# Arguments: FORMER ADDRESS PEER…
+#   FORMER ADDRESS   the former and the new address of the host
+#   PEER             the address of another member
+# Output: the peers that got a route.
+
+. ./route-to.sh
+former=$1 address=$2; shift 2
+for peer; do
+  route_to "$peer" || exit 1
+  [ "$src" = "$former" ] || continue
+  ip "$family" route replace "$peer" ${via:+via "$via"} dev "$dev" src "$address" proto 187 || exit 1
+  echo "$peer"
+done
+exit 0

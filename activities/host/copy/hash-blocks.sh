@@ -1,0 +1,70 @@
+#!/bin/sh
+# Hashes the blocks of files, and keeps the hashes, so that an unchanged file is not read again.
+#
+# The hashes get the time when reading began, and count only while they are newer than the file. Their name has the
+# file's inode, size and times. Without `stat -c` that is missing, and the hashes of sealed files are not used.
+#
+# Arguments: ROOT NAME KEPT SEALED PYTHON
+#   ROOT     the directory of the files
+#   NAME     the hash function: sha256 or blake2b512
+#   KEPT     the directory for the hashes
+#   SEALED   the directory with the hashes of files that were sealed when they were hashed
+#   PYTHON   the text of hash-blocks.py
+# Stdin: for each file, a line with the number of its blocks and a line with its path.
+# Output: for each file, `file` and a line `BLOCK HASH` for each block, in any order. The last line is `end`.
+
+. ../files/python-function.sh
+. ./block-size.sh
+root=$1 name=$2 kept=$3 sealed=$4 python=$5
+LC_ALL=C
+export LC_ALL
+set -f
+cd "$root" && { [ -d "$kept" ] || mkdir -p "$kept"; } || exit 1
+choose_sum() {
+  if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
+    sum() { b2sum; }
+  elif [ "$name" = sha256 ] && [ "$blocks" -eq 1 ] && command -v sha256sum >/dev/null 2>&1; then
+    # openssl hashes faster, but takes longer to start.
+    sum() { sha256sum; }
+  elif [ "$(openssl dgst "-$name" -r </dev/null 2>/dev/null | wc -c)" -gt 64 ]; then
+    sum() { openssl dgst "-$name" -r; }
+  elif command -v sha256sum >/dev/null 2>&1; then
+    sum() { sha256sum; }
+  else
+    sum() { shasum -a 256; }
+  fi
+}
+some() {
+  [ "$blocks" -gt 1 ] && in_python "$python" "$name" "./$path" "$block_bytes" "$1" "$blocks" "$processes" && return
+  choose_sum
+  block=$1
+  while [ "$block" -lt "$blocks" ]; do
+    found=$(dd if="./$path" bs="$piece_bytes" skip=$((block * block_pieces)) count="$block_pieces" 2>/dev/null | sum)
+    echo "$block ${found%% *}"
+    block=$((block + processes))
+  done
+}
+while read -r blocks && IFS= read -r path; do
+  echo file
+  [ -f "./$path" ] || continue
+  stamp=$(stat -c %i-%s-%Y-%Z "./$path" 2>/dev/null)
+  hashes=$sealed/$path.$name.$stamp
+  # shellcheck disable=SC3013 # dash, bash and busybox have -nt, and POSIX has it since 2024.
+  [ -n "$stamp" ] && [ "$hashes" -nt "./$path" ] || hashes=$kept/$path.$name.$stamp
+  # shellcheck disable=SC3013 # dash, bash and busybox have -nt, and POSIX has it since 2024.
+  if [ ! "$hashes" -nt "./$path" ]; then
+    : >"$kept/began.$$"
+    first=0 processes=$((blocks > 16 ? 4 : 2))
+    {
+      while [ "$first" -lt "$processes" ] && [ "$first" -lt "$blocks" ]; do
+        some "$first" &
+        first=$((first + 1))
+      done
+      wait
+    } >"$kept/new.$$"
+    touch -r "$kept/began.$$" "$kept/new.$$"
+    { [ -d "${hashes%/*}" ] || mkdir -p "${hashes%/*}"; } && mv -f "$kept/new.$$" "$hashes" || exit 1
+  fi
+  cat "$hashes"
+done
+echo end

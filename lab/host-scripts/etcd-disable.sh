@@ -1,0 +1,11 @@
+#!/bin/sh
+# Prevents etcd from being started.
+#
+# Arguments: none
+
+. ./functions.sh
+take_lock
+if [ ! -e "$marker" ]; then
+  echo "since $(date -u +%Y-%m-%dT%H:%M:%SZ)" >"$marker.new" && mv "$marker.new" "$marker" || exit 1
+fi
+echo "etcd is disabled"

@@ -1,0 +1,24 @@
+#!/bin/sh
+# Boots a host with systemd-nspawn.
+#
+# The script needs a mount namespace of its own, so that the mounts disappear with the host's last process.
+# systemd-nspawn runs without D-Bus and machined, so the machine itself does not need systemd.
+#
+# Arguments: MACHINE HOST BRIDGE LAYERS UPPER WORK MOUNT DISK GROUP…
+#   MACHINE HOST        the name for systemd-nspawn, and the host name
+#   BRIDGE              the network bridge of the lab
+#   LAYERS UPPER WORK   the directories of the overlay
+#   MOUNT               the directory to mount the overlay on
+#   DISK                the image of /var/lib
+#   GROUP               the directory of a control group to join
+
+set -eu
+machine=$1 host=$2 bridge=$3 layers=$4 upper=$5 work=$6 mount=$7 disk=$8
+shift 8
+for group; do echo $$ >"$group/cgroup.procs"; done
+mount -t overlay overlay -o "lowerdir=$layers,upperdir=$upper,workdir=$work" "$mount"
+mount -o loop "$disk" "$mount/var/lib"
+cd /
+exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 systemd-nspawn --quiet --boot \
+  --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \
+  --register=no --keep-unit --console=pipe --link-journal=no --system-call-filter='@keyring bpf'
