@@ -5,7 +5,7 @@ import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { copyDirectory } from '../../host/copy/copy.ts'
+import { copyAhead, copyExactly, type CopyRequest } from '../../host/copy/copy.ts'
 import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
 import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
 import { logApart } from '../../host/files/names.ts'
@@ -48,6 +48,8 @@ export const copy = defineAction({
     const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
     const { data: toPath, log: toLog } = await findStaging(context.host(to), target, context.run)
     const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
+    const copyDirectory = (request: CopyRequest) =>
+      exact ? copyExactly(request) : copyAhead(request, sealedSegments)
     const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
       copyDirectory({
         from: context.host(from),
@@ -55,9 +57,7 @@ export const copy = defineAction({
         to: context.host(to),
         toPath: path,
         key: jobKey(context, part),
-        verify: exact,
         keeps: exact ? keeps : [...keeps, ...spareSegments],
-        sealed: sealedSegments,
         signal: context.signal,
         onProgress: (progress) => context.progress(shown(progress)),
       }).catch(asRefusal)

@@ -11,7 +11,7 @@ import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
 import { hasRoom, measureSize } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { copyDirectory } from '../../host/copy/copy.ts'
+import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { noSnapshot, snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
@@ -132,17 +132,19 @@ async function distributeDirectly(context: ActionContext, { from, to, backup }: 
   const [sha256] = await Promise.all([
     digest,
     ...others.map((target) =>
-      copyDirectory({
-        from: from.host,
-        fromPath: directory,
-        to: context.host(target),
-        toPath: receivedIn(context.host(target), context),
-        key: jobKey(context, target),
-        verify: () => arrived(context.host(target)),
-        // A restore checks the file again.
-        flush: false,
-        signal: context.signal,
-      }),
+      copyAndCompare(
+        {
+          from: from.host,
+          fromPath: directory,
+          to: context.host(target),
+          toPath: receivedIn(context.host(target), context),
+          key: jobKey(context, target),
+          // A restore checks the file again.
+          flush: false,
+          signal: context.signal,
+        },
+        () => arrived(context.host(target)),
+      ),
     ),
   ])
   refuseChanged(backup, sha256, from.path)

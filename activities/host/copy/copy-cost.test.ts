@@ -7,8 +7,9 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { sealedSegments } from '../../etcd/host/wal-sealed.ts'
 import { createHosts, type Hosts } from '../ssh/hosts.ts'
-import { copyDirectory, type CopyRequest } from './copy.ts'
+import { copyAhead, copyExactly } from './copy.ts'
 import { blockBytes } from './copy-manifest.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 jest.setTimeout(60_000)
 
@@ -35,20 +36,23 @@ afterAll(async () => {
 })
 
 /** Copies a directory from a to b. Returns the programs that were started, each with its first argument. */
-async function startedByCopy(name: string, more: Partial<CopyRequest> = {}): Promise<readonly string[]> {
+async function startedByCopy(name: string, copy = copyExactly): Promise<readonly string[]> {
   writeFileSync(log, '')
-  await copyDirectory({
+  await copy({
     from: hosts.host('a'),
     fromPath: join(lab.home('a'), name),
     to: hosts.host('b'),
     toPath: join(lab.home('b'), name),
     key: name,
-    verify: true,
     transport: 'direct',
-    ...more,
   })
   return readFileSync(log, 'utf8').split('\n').slice(0, -1)
 }
+
+test('the scripts use the same size of blocks as the plan', () => {
+  const script = `${shellScript('host/copy/block-size.sh')}echo $((block_pieces * piece_bytes))`
+  expect(Number(spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout)).toBe(blockBytes)
+})
 
 test('a copy starts fewer than one program for each block at both ends together, or five without Python', async () => {
   const startedFor = async (blocks: number): Promise<number> => {
@@ -67,7 +71,7 @@ test('the final copy starts ssh once to send a change, and once to hang up', asy
   const file = join(lab.home('a'), 'changed', 'file')
   mkdirSync(join(lab.home('a'), 'changed'))
   writeFileSync(file, 'before')
-  await startedByCopy('changed', { verify: false })
+  await startedByCopy('changed', copyAhead)
   writeFileSync(file, 'after')
   expect((await startedByCopy('changed')).filter((line) => line.startsWith('ssh '))).toHaveLength(2)
 })
@@ -78,7 +82,7 @@ test('the final copy reads the newest segment of a log, and a sealed one only if
   const on = (host: string, name = '') => join(lab.home(host), 'log', name)
   mkdirSync(on('a'))
   for (const name of names) writeFileSync(on('a', name), randomBytes(1000))
-  await startedByCopy('log', { verify: false, sealed: sealedSegments })
+  await startedByCopy('log', (request) => copyAhead(request, sealedSegments))
   // The change looks older than the hashes, as after the clock was set back.
   writeFileSync(on('a', changed), randomBytes(1000))
   utimesSync(on('a', changed), 1, 1)

@@ -26,7 +26,7 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { type LinkProxy, proxyTo } from '../../../lab/ssh-host/proxy.ts'
 import { hostNamed } from '../../common/look-up.ts'
-import { type CopyRequest, copyDirectory, type CopyResult } from './copy.ts'
+import { copyAhead, copyAndCompare, copyExactly, type CopyRequest, type CopyResult } from './copy.ts'
 import { authorizeArgv } from './copy-key.ts'
 import { blockBytes, incomingMark, UnfitDirectory } from './copy-manifest.ts'
 import { receiveArgv } from './copy-script.ts'
@@ -74,16 +74,17 @@ function makeDataDirectory(root: string): void {
 const write = (root: string, path: string, content: Buffer | string): void =>
   writeFileSync(join(root, path), content, { mode: 0o600 })
 
+const requestWith = (change: Partial<CopyRequest> = {}, from = hosts): CopyRequest => ({
+  from: from.host('a'),
+  fromPath: source,
+  to: from.host('b'),
+  toPath: target,
+  key: `copy-${number}`,
+  ...change,
+})
+
 const copy = (change: Partial<CopyRequest> = {}, from = hosts): Promise<CopyResult> =>
-  copyDirectory({
-    from: from.host('a'),
-    fromPath: source,
-    to: from.host('b'),
-    toPath: target,
-    key: `copy-${number}`,
-    verify: true,
-    ...change,
-  })
+  copyExactly(requestWith(change, from))
 
 /** Returns the mode, owner and content of every file. */
 function contents(root: string): Readonly<Record<string, unknown>> {
@@ -128,7 +129,7 @@ test.each([
     const args = ['-F', '/dev/null', '-S', links()[0] ?? 'none', '-O', 'check', 'b']
     return Number(/pid=(\d+)/.exec(spawnSync('ssh', args, { cwd, encoding: 'utf8' }).stderr)?.[1])
   }
-  await copy({ verify: false, key: `warm-${number}` })
+  await copyAhead(requestWith({ key: `warm-${number}` }))
   expect(readFileSync(keysOfB(), 'utf8')).not.toContain('quorate-copy')
   const first = master()
   expect(first).toBeGreaterThan(0)
@@ -172,7 +173,7 @@ test('after a copy without verify, the final copy sends only the changes', async
   mkdirSync(join(source, 'gone-too', 'deep'), { recursive: true })
   write(source, 'gone-too/deep/file', 'x')
   write(source, 'turned', 'a file')
-  const warm = await copy({ verify: false, key: 'warm' })
+  const warm = await copyAhead(requestWith({ key: 'warm' }))
   expect(warm).toMatchObject({ digest: '', bytesSent: warm.bytesTotal })
   expect(existsSync(join(target, incomingMark))).toBe(true)
   overwrite(join(source, 'member/snap/db'), blockBytes + 10, 'changed')
@@ -194,27 +195,37 @@ test('the caller may compare the copy: what differs is sent again', async () => 
     answers.push(JSON.stringify(contents(source)) === JSON.stringify(withoutMark(contents(target))))
     return answers.at(-1) ?? false
   }
-  expect(await copy({ verify })).toMatchObject({ digest: '', bytesSent: totalBytes + blockBytes })
+  expect(await copyAndCompare(requestWith(), verify)).toMatchObject({
+    digest: '',
+    bytesSent: totalBytes + blockBytes,
+  })
   expect(answers).toEqual([false, true])
   expect(contents(target)).toEqual(contents(source))
-  expect(await copy({ verify })).toMatchObject({ bytesSent: 0 })
+  expect(await copyAndCompare(requestWith(), verify)).toMatchObject({ bytesSent: 0 })
 })
 
 const withoutMark = ({ [incomingMark]: _mark, ...others }: Readonly<Record<string, unknown>>) => others
 
-test('files may change and disappear during a copy without verify', async () => {
+test('files may change and disappear during a copy ahead', async () => {
   const change = (): void => {
     rmSync(join(source, 'member/wal/0.wal'), { force: true })
     truncateSync(join(source, 'member/snap/db'), blockBytes)
     write(source, 'member/wal/1.wal', 'new')
   }
-  await copy({ verify: false, onProgress: ({ phase }) => void (phase === 'sending' && change()) })
+  await copyAhead(requestWith({ onProgress: ({ phase }) => void (phase === 'sending' && change()) }))
   await copy()
   expect(contents(target)).toEqual(contents(source))
 })
 
+test('a copy fails and stays incomplete if the caller never finds it identical', async () => {
+  await expect(copyAndCompare(requestWith(), async () => false)).rejects.toThrow(
+    /still differs .* after 4 passes/,
+  )
+  expect(existsSync(join(target, incomingMark))).toBe(true)
+})
+
 test('a byte that changed at the destination is detected and corrected', async () => {
-  await copy({ verify: false, key: 'warm' })
+  await copyAhead(requestWith({ key: 'warm' }))
   overwrite(join(target, 'member/snap/db'), 2 * blockBytes, 'rot')
   expect((await copy()).bytesSent).toBe(blockBytes)
   expect(contents(target)).toEqual(contents(source))
@@ -620,12 +631,12 @@ function held(file: string): number {
 function workerThatCopies(inventory: Inventory, transport: 'direct' | 'relay'): ChildProcess {
   const module = (name: string): string =>
     JSON.stringify(pathToFileURL(resolve(`dist/activities/host/${name}.js`)).href)
-  const request = { fromPath: source, toPath: target, key: `copy-${number}`, verify: true, transport }
+  const request = { fromPath: source, toPath: target, key: `copy-${number}`, transport }
   const script = `
     import { createHosts } from ${module('ssh/hosts')}
-    import { copyDirectory } from ${module('copy/copy')}
+    import { copyExactly } from ${module('copy/copy')}
     const hosts = createHosts(${JSON.stringify(inventory)})
-    await copyDirectory({ ...${JSON.stringify(request)}, from: hosts.host('a'), to: hosts.host('b') })`
+    await copyExactly({ ...${JSON.stringify(request)}, from: hosts.host('a'), to: hosts.host('b') })`
   return spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: 'inherit' })
 }
 

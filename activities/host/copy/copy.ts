@@ -52,20 +52,9 @@ export interface CopyRequest {
   readonly toPath: string
   /** Identifies the copy like the key of a job. */
   readonly key: string
-  /**
-   * True if nothing writes to the source. The copy then ends when both directories are identical and flushed to disk.
-   * If false, changes during the copy are left for the next call. A function compares the directories after all was
-   * sent, if that costs less than to hash the blocks of both.
-   */
-  readonly verify: boolean | (() => Promise<boolean>)
   /** Files whose content is not copied. If `toPath` has them, they get the owner and the mode of the source. */
   readonly keeps?: readonly string[]
-  /**
-   * Chooses the files that nothing writes to any more, although the source is in use. A copy without `verify` hashes them,
-   * so that the final copy need not read them.
-   */
-  readonly sealed?: (files: readonly ManifestEntry[]) => readonly ManifestEntry[]
-  /** False if the copy need not survive a loss of power. Default true. */
+  /** False if a finished copy need not survive a loss of power. Default true. */
   readonly flush?: boolean
   readonly signal?: AbortSignal
   readonly onProgress?: (progress: CopyProgress) => void
@@ -78,7 +67,7 @@ export interface CopyResult {
   readonly bytesTotal: number
   /** Includes bytes that a dead worker's job sent for this copy. */
   readonly bytesSent: number
-  /** The SHA-256 of names, modes, sizes and content at both ends, or "" unless `verify` is true. */
+  /** The SHA-256 of names, modes, sizes and content at both ends, from `copyExactly`; else "". */
   readonly digest: string
   readonly via: 'direct' | 'relay'
   /** The reason for `relay`, if a direct copy was tried. */
@@ -90,23 +79,53 @@ export interface CopyResult {
 const maxPasses = 4
 
 /**
- * Makes `toPath` on one host identical to `fromPath` on another. Each pass hashes the blocks at both ends and sends
- * those that differ, so a pass can also resume after a crash. With `verify`, the copy ends with a pass that finds no
- * difference. Throws `UnfitDirectory` before any change, for example for links or other files in `toPath`, and
- * `ActionError` otherwise.
+ * Makes `toPath` on one host identical to `fromPath` on another, and flushes it to disk. Nothing may write to the source.
+ * Each pass hashes the blocks at both ends and sends those that differ, so a pass can also resume after a crash. The copy
+ * ends with a pass that finds no difference. Throws `UnfitDirectory` before any change, for example for links or other
+ * files in `toPath`, and `ActionError` otherwise.
  */
-export async function copyDirectory(request: CopyRequest): Promise<CopyResult> {
-  const startMs = Date.now()
-  const transfer = newTransfer(request)
-  const { source, bytesTotal, sentBytes, route } = await copyPasses(transfer, request)
-  return {
-    files: filesOf(source).length,
-    bytesTotal,
-    bytesSent: sentBytes,
-    digest: request.verify === true ? manifestDigest(source) : '',
-    ...route,
-    durationMs: Date.now() - startMs,
+export async function copyExactly(request: CopyRequest): Promise<CopyResult> {
+  const copy = await beginCopy(request, { forgetHashes: true })
+  for (;;) {
+    const pass = await planPass(copy, { hashAll: true })
+    if (isEmpty(pass.plan)) {
+      await finish(copy.transfer, request.flush ?? true)
+      return { ...resultOf(copy, pass), digest: manifestDigest(pass.source) }
+    }
+    // One pass is enough, unless it broke off or a kept hash is wrong.
+    if (copy.passes === 1) await forgetHashesOfSource(copy.transfer, sealedHashes(copy.transfer))
+    await runPass(copy, pass)
   }
+}
+
+/**
+ * Copies a directory that is in use, so that a later `copyExactly` has little to do. The copy stays marked as incomplete.
+ * `sealed` chooses the files that nothing writes to any more. They are hashed now, so that the later copy need not read
+ * them. Throws like `copyExactly`.
+ */
+export async function copyAhead(
+  request: CopyRequest,
+  sealed: (files: readonly ManifestEntry[]) => readonly ManifestEntry[] = () => [],
+): Promise<CopyResult> {
+  const copy = await beginCopy(request, { forgetHashes: false })
+  const pass = await runCompletePass(copy)
+  await prepareFinalCopy(copy, sealed(filesOf(pass.source)))
+  return resultOf(copy, pass)
+}
+
+/**
+ * Works like `copyExactly`, but asks `isIdentical` after all was sent. That is for callers who can compare the directories
+ * at less cost than by the hashes of all blocks.
+ */
+export async function copyAndCompare(
+  request: CopyRequest,
+  isIdentical: () => Promise<boolean>,
+): Promise<CopyResult> {
+  const copy = await beginCopy(request, { forgetHashes: true })
+  let pass = await runCompletePass(copy)
+  while (!(await isIdentical())) pass = await runCompletePass(copy)
+  await finish(copy.transfer, request.flush ?? true)
+  return resultOf(copy, pass)
 }
 
 function newTransfer(request: CopyRequest): Transfer {
@@ -138,50 +157,90 @@ function refuseOddPath(path: string): void {
   if (!plain) throw new UnfitDirectory(`${JSON.stringify(path)} is not an absolute path of a directory.`)
 }
 
-interface Copied {
-  readonly source: CopyManifest
-  readonly bytesTotal: number
-  readonly sentBytes: number
-  readonly route: CopyRoute
+/** A copy in progress. `runPass` updates it. */
+interface RunningCopy {
+  readonly transfer: Transfer
+  readonly hash: HashName
+  readonly keeps: readonly string[]
+  /** True if the copy may go through this process when the direct way fails. */
+  readonly mayRelay: boolean
+  readonly startMs: number
+  /** The number of passes that have run. */
+  passes: number
+  sentBytes: number
+  route: CopyRoute
+  /** The error that interrupted the last pass. */
+  problem?: string | undefined
 }
 
-async function copyPasses(transfer: Transfer, request: CopyRequest): Promise<Copied> {
-  const { verify, transport, keeps = [] } = request
-  const [adoptedBytes, hash] = await Promise.all([
+/** What one pass has to do. */
+interface PlannedPass extends Both {
+  readonly plan: CopyPlan
+}
+
+async function beginCopy(
+  request: CopyRequest,
+  { forgetHashes }: { readonly forgetHashes: boolean },
+): Promise<RunningCopy> {
+  const startMs = Date.now()
+  const { transport, keeps = [] } = request
+  const transfer = newTransfer(request)
+  const [sentBytes, hash] = await Promise.all([
     adoptSending(transfer),
     hashOfBoth(transfer),
     // The member has run since the last copy. If the clock was set back, its files could look older than their hashes.
-    verify === false ? undefined : forgetHashesOfSource(transfer),
+    forgetHashes ? forgetHashesOfSource(transfer) : undefined,
   ])
-  let sentBytes = adoptedBytes
-  const viaBecause = transport === undefined ? whyNotDirectly(transfer) : undefined
-  let route: CopyRoute =
+  const mayRelay = transport === undefined
+  const viaBecause = mayRelay ? whyNotDirectly(transfer) : undefined
+  const route: CopyRoute =
     viaBecause === undefined ? { via: transport ?? 'direct' } : { via: 'relay', viaBecause }
-  let problem: string | undefined
-  for (let pass = 0; ; pass++) {
-    transfer.report({ phase: pass === 0 ? 'comparing' : 'proving', doneBytes: 0, totalBytes: 0 })
-    const { source, target, bytesTotal } = await compare(transfer, hash, { all: verify === true, keeps })
-    const plan = planCopy(source, target)
-    refuseForeign(transfer, target, plan)
-    if (verify === true && isEmpty(plan)) {
-      await finish(transfer, request.flush ?? true)
-      return { source, bytesTotal, sentBytes, route }
-    }
-    if (pass === maxPasses)
-      throw stillDiffers(transfer, problem ?? `They differ in ${firstDifference(plan) ?? 'their content'}.`)
-    // One pass is enough, unless it broke off or a kept hash is wrong.
-    if (verify === true && pass === 1) await forgetHashesOfSource(transfer, sealedHashes(transfer))
-    const sent = await sendPass(transfer, plan, route, transport === undefined)
-    sentBytes += sent.bytes
-    ;({ route, problem } = sent)
-    if (verify === true || problem !== undefined) continue
-    if (verify === false)
-      await prepareFinalCopy(transfer, hash, keeps, request.sealed?.(filesOf(source)) ?? [])
-    else if (await verify()) await finish(transfer, request.flush ?? true)
-    else continue
-    return { source, bytesTotal, sentBytes, route }
+  return { transfer, hash, keeps, mayRelay, startMs, passes: 0, sentBytes, route }
+}
+
+async function planPass(
+  { transfer, hash, keeps, passes }: RunningCopy,
+  { hashAll }: { readonly hashAll: boolean },
+): Promise<PlannedPass> {
+  transfer.report({ phase: passes === 0 ? 'comparing' : 'proving', doneBytes: 0, totalBytes: 0 })
+  const both = await compare(transfer, hash, { all: hashAll, keeps })
+  const plan = planCopy(both.source, both.target)
+  refuseForeign(transfer, both.target, plan)
+  return { ...both, plan }
+}
+
+/** Sends what differs. Throws if the copy has used up its passes. */
+async function runPass(copy: RunningCopy, { plan }: PlannedPass): Promise<void> {
+  const { transfer } = copy
+  if (copy.passes === maxPasses)
+    throw stillDiffers(
+      transfer,
+      copy.problem ?? `They differ in ${firstDifference(plan) ?? 'their content'}.`,
+    )
+  const sent = await sendPass(transfer, plan, copy.route, copy.mayRelay)
+  copy.passes++
+  copy.sentBytes += sent.bytes
+  copy.route = sent.route
+  copy.problem = sent.problem
+}
+
+/** Runs passes until one is not interrupted, and returns that one. */
+async function runCompletePass(copy: RunningCopy): Promise<PlannedPass> {
+  for (;;) {
+    const pass = await planPass(copy, { hashAll: false })
+    await runPass(copy, pass)
+    if (copy.problem === undefined) return pass
   }
 }
+
+const resultOf = ({ sentBytes, route, startMs }: RunningCopy, { source, bytesTotal }: Both): CopyResult => ({
+  files: filesOf(source).length,
+  bytesTotal,
+  bytesSent: sentBytes,
+  digest: '',
+  ...route,
+  durationMs: Date.now() - startMs,
+})
 
 interface Both {
   readonly source: CopyManifest
@@ -226,9 +285,7 @@ async function compare(
  * what has changed.
  */
 async function prepareFinalCopy(
-  transfer: Transfer,
-  hash: HashName,
-  keeps: readonly string[],
+  { transfer, hash, keeps }: RunningCopy,
   sealed: readonly ManifestEntry[],
 ): Promise<void> {
   const { to, toPath, signal } = transfer
