@@ -1,15 +1,13 @@
-import { randomInt } from 'node:crypto'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { resolveOnHost } from '../../host/inspect/resolve.ts'
+import { lookUpSrv, readNameServers } from '../../host/inspect/srv-records.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type SrvAnswer, srvAnswer, srvQuery } from './dns-message.ts'
 import { judgeRecords, type RecordsSeen } from './judge-records.ts'
-import { shellScript } from '../../common/shell-script.ts'
 
 export const bootstrapDns = defineAction({
   name: 'etcd.bootstrap.dns',
@@ -55,7 +53,11 @@ async function recordsOn(
   const suffix = srvName === '' ? '' : `-${srvName}`
   const nameFor = (tls: boolean) => `_etcd-server${tls ? '-ssl' : ''}${suffix}._tcp.${domain}`
   const [wanted, other] = [nameFor(secure), nameFor(!secure)]
-  const [answer, stray] = await Promise.all([srvOn(host, wanted), srvOn(host, other)])
+  const servers = await readNameServers(host)
+  const [answer, stray] = await Promise.all([
+    lookUpSrv(host, servers, wanted),
+    lookUpSrv(host, servers, other),
+  ])
   const targets = answer.kind === 'records' ? answer.records.map(({ target }) => target) : []
   return { on, wanted, other, answer, stray, addresses: await addressesOf(host, targets) }
 }
@@ -74,13 +76,3 @@ async function addressesOf(host: RemoteHost, targets: readonly string[]) {
   )
   return new Map(found.flatMap((each) => (each ? [each] : [])))
 }
-
-async function srvOn(host: RemoteHost, name: string): Promise<SrvAnswer> {
-  const id = randomInt(0xffff)
-  const argv = ['sh', '-c', askScript, 'sh', srvQuery(name, id)]
-  const { code, stdout, stderr } = await host.exec({ reads: true, argv })
-  if (code !== 0) return { kind: 'failed', why: stderr.trim() || `no name server answered ${host.name}` }
-  return srvAnswer(stdout.replace(/\s+/g, ''), id)
-}
-
-const askScript = shellScript('etcd/bootstrap/dns-ask.sh')

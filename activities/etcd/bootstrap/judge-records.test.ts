@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { SrvRecord } from './dns-message.ts'
+import type { SrvRecord } from '../../host/inspect/srv-records.ts'
 import { judgeRecords, type RecordsSeen } from './judge-records.ts'
 
 const member = (host: string, address: string) => {
@@ -64,6 +64,11 @@ test.each<[string, RecordsSeen, readonly RegExp[]]>([
     'etcd would add others',
     seen([record('a.ex'), record('b.ex')], { stray: { kind: 'records', records: [record('a.ex')] } }),
     [/_plain\.ex has SRV records as well/],
+  ],
+  [
+    'it is unknown whether etcd would add others',
+    seen([record('a.ex'), record('b.ex')], { stray: { kind: 'failed', why: 'no answer' } }),
+    [/h1 could not look up _plain\.ex: no answer\. It is unknown/],
   ],
 ])('they are wrong if %s', (_what, told, expected) => {
   expect(judgeRecords(members, told)).toEqual(expected.map((text) => expect.stringMatching(text)))

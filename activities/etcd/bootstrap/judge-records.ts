@@ -1,6 +1,6 @@
 import { normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { SrvAnswer } from './dns-message.ts'
+import type { SrvAnswer } from '../../host/inspect/srv-records.ts'
 
 /** The answers that one host gets from DNS. */
 export interface RecordsSeen {
@@ -47,6 +47,9 @@ export function judgeRecords(members: readonly Member[], seen: RecordsSeen): rea
       .map(({ target }) => `${on} finds no address for ${target}, which ${wanted} names.`),
     ...(stray.kind === 'records'
       ? [`${other} has SRV records as well, asked from ${on}, and etcd would add them: remove them.`]
+      : []),
+    ...(stray.kind === 'failed'
+      ? [`${on} could not look up ${other}: ${stray.why}. It is unknown whether etcd would add its records.`]
       : []),
   ]
 }

@@ -5,7 +5,7 @@ import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../.
 import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
 import { type ConnectSettings, defaultConnectSettings, describeHost } from './connect.ts'
-import { CommandTimeout, type SshResult, type SshRunOptions } from './connection.ts'
+import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
 import { ConnectionLost } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
@@ -209,6 +209,12 @@ export class SshHost implements RemoteHost {
         reader.close()
       }
     })
+  }
+
+  /** Connects from this host to a TCP port. Throws `ConnectionLost`, or an error of `connect`. */
+  async dial(address: string, port: number, signal: AbortSignal): ReturnType<Connection['dial']> {
+    const connection = await this.#shared.pool.connection(this.name)
+    return connection.dial(address, port, signal)
   }
 
   async #channel(argv: readonly string[]): Promise<ClientChannel> {

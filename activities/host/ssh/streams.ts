@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream'
 import { ActionError } from '../../common/failure.ts'
 import { SshHost } from './hosts.ts'
+import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
 import type { Exited, RemoteHost } from './remote-host.ts'
 
 /**
@@ -47,6 +48,21 @@ export interface Pipe {
 export function pipeBetween({ from, read, to, write, through, signal }: Pipe): Promise<Exited> {
   to.refuseTransfer?.(`the output of \`${read.join(' ')}\` on ${from.name}`)
   return overSsh(to).receiveFrom(overSsh(from), read, write, signal, through)
+}
+
+/** Connects from a host to a TCP port. A plan does so too, so the caller must change nothing through the connection. */
+export function connectFrom(
+  host: RemoteHost,
+  { address, port }: { readonly address: string; readonly port: number },
+  timeoutMs: number,
+): Promise<Reached | Unreached> {
+  const ssh = overSsh(host.readFrom ?? host)
+  const contender: Contender = async (signal) => {
+    const dialled = await ssh.dial(address, port, signal)
+    if ('stream' in dialled) return dialled
+    return { silence: 'unknown', why: 'failed' in dialled ? dialled.failed || 'it failed' : dialled.cannot }
+  }
+  return firstReached([contender], { leadMs: 0, timeoutMs })
 }
 
 function overSsh(host: RemoteHost): SshHost {
