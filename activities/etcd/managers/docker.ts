@@ -26,11 +26,11 @@ export function docker({ container }: DockerService): ServiceManager {
   }
 }
 
-const blocks = shellScript('etcd/managers/docker-blocks.sh')
+const blocks = shellScript('etcd/managers/docker/blocks.sh')
 
-const statusScript = shellScript('etcd/managers/docker-status.sh')
+const statusScript = shellScript('etcd/managers/docker/status.sh')
 
-const startScript = shellScript('etcd/managers/docker-start.sh')
+const startScript = shellScript('etcd/managers/docker/start.sh')
 
 /**
  * Also sets a restart policy, because otherwise the container would stay down after a reboot. Fences of older versions
@@ -52,4 +52,4 @@ has "$name" || fail "there is no container $name: create it, for example with do
 [ "$(field "$name" '{{.HostConfig.RestartPolicy.Name}}')" != no ] || docker update --restart=unless-stopped "$name" >/dev/null
 `
 
-const disableScript = shellScript('etcd/managers/docker-disable.sh')
+const disableScript = shellScript('etcd/managers/docker/disable.sh')

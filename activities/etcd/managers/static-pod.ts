@@ -50,13 +50,13 @@ export async function podCanStart(host: RemoteHost, { manifest }: StaticPodServi
   return unlessProblems(lines.map((line) => `On ${host.name}, ${line}.`))
 }
 
-const obstaclesScript = shellScript('etcd/managers/static-pod-obstacles.sh')
+const obstaclesScript = shellScript('etcd/managers/static-pod/obstacles.sh')
 
-const common = shellScript('etcd/managers/static-pod-common.sh')
+const common = shellScript('etcd/managers/static-pod/functions.sh')
 
-const statusScript = shellScript('etcd/managers/static-pod-status.sh')
+const statusScript = shellScript('etcd/managers/static-pod/status.sh')
 
-const startScript = shellScript('etcd/managers/static-pod-start.sh')
+const startScript = shellScript('etcd/managers/static-pod/start.sh')
 
 const stopScript = `
 take_away

@@ -26,11 +26,11 @@ export function supervise({ directory }: SuperviseService): ServiceManager {
   }
 }
 
-const common = shellScript('etcd/managers/supervise-common.sh')
+const common = shellScript('etcd/managers/supervise/functions.sh')
 
-const statusScript = shellScript('etcd/managers/supervise-status.sh')
+const statusScript = shellScript('etcd/managers/supervise/status.sh')
 
-const startScript = shellScript('etcd/managers/supervise-start.sh')
+const startScript = shellScript('etcd/managers/supervise/start.sh')
 
 const stopScript = String.raw`
 svok "$dir" || { [ -d "$dir" ] && exit 0; fail "there is no service directory $dir"; }

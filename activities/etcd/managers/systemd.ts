@@ -19,7 +19,7 @@ export function systemd({ unit }: SystemdService): ServiceManager {
   }
 }
 
-const common = shellScript('etcd/managers/systemd-common.sh')
+const common = shellScript('etcd/managers/systemd/functions.sh')
 
 const statusScript = String.raw`
 look
@@ -33,9 +33,9 @@ case $active in
 esac
 `
 
-const startScript = shellScript('etcd/managers/systemd-start.sh')
+const startScript = shellScript('etcd/managers/systemd/start.sh')
 
-const stopScript = shellScript('etcd/managers/systemd-stop.sh')
+const stopScript = shellScript('etcd/managers/systemd/stop.sh')
 
 const enableScript = String.raw`
 look
@@ -48,4 +48,4 @@ rmdir "$dir" 2>/dev/null
 [ "$load" != masked ] || fail "$unit is still masked"
 `
 
-const disableScript = shellScript('etcd/managers/systemd-disable.sh')
+const disableScript = shellScript('etcd/managers/systemd/disable.sh')

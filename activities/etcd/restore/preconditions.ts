@@ -12,7 +12,7 @@ import { scratchName } from '../../host/files/places.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
-import { readOwner } from '../host/owner.ts'
+import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 

@@ -16,7 +16,7 @@ import { hasFailed, type LastStart } from '../managers/exit-cause.ts'
 import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { whyNotMounted } from '../../host/inspect/not-mounted.ts'
-import { readOwner } from '../host/owner.ts'
+import { readOwner } from '../managers/owner.ts'
 import { readDatabase } from './read-database.ts'
 import type { HostView } from './survey-view.ts'
 

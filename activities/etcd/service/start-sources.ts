@@ -118,4 +118,4 @@ const isSourceKind = (kind: string): kind is SourceText['kind'] =>
 
 const versionIn = (text: string): string => /^etcd Version: (\S+)/m.exec(text)?.[1] ?? ''
 
-const script = shellScript('etcd/service/start-sources.sh')
+const script = shellScript('etcd/managers/sources-functions.sh')

@@ -1,7 +1,7 @@
 import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { containerScript } from './container.ts'
+import { containerScript } from '../host/container.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
@@ -33,7 +33,7 @@ function ownerByManager(service: Service): readonly [script: string, word: strin
   }
 }
 
-const ownerFunctions = shellScript('etcd/host/owner-functions.sh')
+const ownerFunctions = shellScript('etcd/managers/owner-functions.sh')
 
 /**
  * A unit of root may start etcd through a program that changes the user. A dynamic user exists only while its unit runs.

@@ -5,7 +5,7 @@
 docker update --restart=no "$(actual)" >/dev/null || exit 1
 is_fenced || docker rename "$name" "$fenced" || exit 1
 has "$fenced" || exit 0
-. ./docker-blocks.sh
+. ./blocks.sh
 if [ -d "$(dirname "$hostname")" ] && [ ! -d "$hostname" ]; then rm -f "$hostname" && mkdir "$hostname" || exit 1; fi
 [ -n "$(field "$fenced" '{{index .Config.Labels "com.docker.compose.project"}}')" ] || exit 0
 for keeper in "$name" "$next"; do
