@@ -8,6 +8,7 @@ import { hostsOf } from '../etcd/client/pool.ts'
 import { manifestFunctions } from '../etcd/config/manifest-place.ts'
 import { podEnd } from '../etcd/managers/pod-end.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
+import { podManifestOf } from '../etcd/managers/static-pod.ts'
 
 /** The programs of a control plane beside etcd, in the order in which they start. */
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const
@@ -22,8 +23,8 @@ const kubeadmFolder = '/etc/kubernetes/manifests'
  */
 export function manifestFolders(cluster: Cluster): ReadonlyMap<string, string> {
   const ofEtcd = hostsOf(cluster).map((host): [string, string] => {
-    const service = cluster.etcd[host]?.service
-    return [host, service?.manager === 'static-pod' ? dirname(service.manifest) : kubeadmFolder]
+    const manifest = podManifestOf(cluster.etcd[host]?.service)
+    return [host, manifest === undefined ? kubeadmFolder : dirname(manifest)]
   })
   const left = new Set(cluster.leftOut)
   const ofApiServers = cluster.after.kubeApiserver

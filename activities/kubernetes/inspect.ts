@@ -6,7 +6,7 @@ import { ActionError, attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
 import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
-import { podCanStart } from '../etcd/managers/static-pod.ts'
+import { podCanStart, podManifestOf } from '../etcd/managers/static-pod.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { apiRequest } from './api-request.ts'
 import { components, inFolder, manifestFolders } from './control-plane.ts'
@@ -42,8 +42,9 @@ export const kubernetesInspect = defineAction({
 
 async function canRestorePod(context: ActionContext, cluster: Cluster, host: string): Promise<Answer> {
   const [remote, layout] = [context.host(host), layoutOn(cluster, host)]
-  if (layout.service.manager !== 'static-pod') return yes
-  return allOf(await Promise.all([podKeepsDataInPlace(remote, layout), podCanStart(remote, layout.service)]))
+  const manifest = podManifestOf(layout.service)
+  if (manifest === undefined) return yes
+  return allOf(await Promise.all([podKeepsDataInPlace(remote, layout), podCanStart(remote, manifest)]))
 }
 
 async function lookAt(context: ActionContext, host: string, folder: string): Promise<HostOfControlPlane> {

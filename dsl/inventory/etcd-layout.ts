@@ -85,7 +85,11 @@ function serviceFrom(service: EtcdSource['service'] = {}): Service {
   const manager = managerOf(service)
   switch (manager) {
     case 'systemd':
-      return { manager, unit: service.unit ?? 'etcd.service' }
+      return {
+        manager,
+        unit: service.unit ?? 'etcd.service',
+        ...(service.sighup === false && { sighup: false }),
+      }
     case 'docker':
       return { manager, container: service.container ?? 'etcd' }
     case 'supervise':

@@ -111,6 +111,8 @@ test.each([
 
 test.each([
   ['{ manager: systemd }', { manager: 'systemd', unit: 'etcd.service' }],
+  ['{ sighup: true }', { manager: 'systemd', unit: 'etcd.service' }],
+  ['{ sighup: false }', { manager: 'systemd', unit: 'etcd.service', sighup: false }],
   ['{ manager: docker, container: kv }', { manager: 'docker', container: 'kv' }],
   ['{ manager: supervise, directory: /service/etcd }', { manager: 'supervise', directory: '/service/etcd' }],
 ])('a service run by %s', (service, expected) => {

@@ -36,6 +36,12 @@ const service = z.strictObject({
     .describe('What runs etcd. Default: "systemd", unless the other keys belong to another one.')
     .optional(),
   unit: z.string().min(1).describe('For systemd: the unit. Default: "etcd.service".').optional(),
+  sighup: z
+    .boolean()
+    .describe(
+      'For systemd: whether a stopping etcd gets SIGHUP after it has closed its log and its database. The signal ends its wait of one second for peers. Default: true.',
+    )
+    .optional(),
   container: z.string().min(1).describe('For docker: the container. Default: "etcd".').optional(),
   directory: absolute.describe('For supervise: the service directory.').optional(),
   manifest: absolute

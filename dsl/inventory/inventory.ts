@@ -46,6 +46,8 @@ export interface SystemdService {
   readonly manager: 'systemd'
   /** Including the suffix: `etcd.service`. */
   readonly unit: string
+  /** False if a stopping etcd never gets SIGHUP. Default: true. */
+  readonly sighup?: boolean
 }
 
 /**

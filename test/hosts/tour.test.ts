@@ -84,13 +84,14 @@ describeOnHosts('a cluster on real hosts', () => {
 
   // No etcd holds still between the steps of its shutdown, so a shell with its name and its open file stands in.
   test.each([
-    ['etcd', 'member/snap/db', 'signal after closing'],
-    ['etcd', '0.wal', 'signal after closing'],
-    ['etcd', 'other', 'no signal'],
-    ['k3s', 'member/snap/db', 'no signal'],
+    ['etcd', 'member/snap/db', 'signal after closing', true],
+    ['etcd', '0.wal', 'signal after closing', true],
+    ['etcd', 'other', 'no signal', true],
+    ['etcd', 'member/snap/db', 'no signal', false],
+    ['k3s', 'member/snap/db', 'no signal', true],
   ])(
-    'the stop of a program %s that has %s open: %s',
-    async (name, file, expected) => {
+    'the stop of a program %s that has %s open: %s (sighup: %s)',
+    async (name, file, expected, sighup) => {
       const program = `trap 'echo signal while open >said; exit' HUP
       trap 'stopping=yes' TERM
       exec 3>${file}
@@ -109,7 +110,7 @@ describeOnHosts('a cluster on real hosts', () => {
       systemd-run --unit=stand-in --same-dir -p Type=notify -p NotifyAccess=all -p KillMode=mixed ./${name} program
       "$@"
       cat said`
-      const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service' })
+      const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service', sighup })
       const ran = await world.lab.run('h5', ['sh', '-c', script, program, ...stop])
       expect(ran).toMatchObject({ code: 0, stdout: `${expected}\n` })
     },

@@ -9,6 +9,7 @@ import { layoutOn } from '../client/look-up.ts'
 import type { EndpointStatus } from '../client/answers.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { encryptedTo } from './age.ts'
 import { ownDirectory } from './store.ts'
 
@@ -110,8 +111,7 @@ export async function canTakeOn(context: ActionContext, asked: Backing, name: st
     ...(isStoredHere ? [store.directory] : []),
     ...(isStoredHere && store.recipients.length === 0 ? [] : [ownDirectory(host)]),
   ]
-  // A static pod has its programs in its image.
-  const etcdctl = layout.service.manager === 'static-pod' ? '' : `${layout.binDir}/etcdctl`
+  const etcdctl = serviceManager(layout.service).needsProgramsBrought ? '' : `${layout.binDir}/etcdctl`
   const seen = await attempt(async () => {
     const status = await statusOn(context, cluster.name, name)
     const bytes = snapshotBytes(status.dbSizeBytes)

@@ -11,9 +11,10 @@ import { probePorts } from '../../host/inspect/ports.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { findServingEndpoint } from '../client/membership.ts'
-import { readServiceState } from '../managers/manager.ts'
+import { readServiceState, serviceManager } from '../managers/manager.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readMounts, pathSeen } from '../config/mounts.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.ts'
 import { localPki, readPkiOnHost, readPkiOnWorker } from './pki.ts'
 import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
@@ -88,7 +89,7 @@ export const bootstrapCheck = defineAction({
     const problems = [
       ...wrong.map((text) => `"${text}" is not a setting: write it as flag=value.`),
       ...Object.entries(cluster.etcd).flatMap(([host, { service }]) =>
-        service.manager === 'static-pod'
+        serviceManager(service).isSetUpByKubeadm
           ? [
               `${host} is to run etcd as a static pod, and kubeadm creates such a cluster: use \`kubeadm init\`, then \`kubeadm join --control-plane\`.`,
             ]
@@ -228,8 +229,8 @@ async function seenOn(
 }
 
 async function serviceSeen(host: RemoteHost, layout: EtcdLayout): Promise<Seen['service']> {
-  const { service } = layout
-  if (service.manager === 'systemd' && !(await hasUnit(host, service.unit))) return 'absent'
+  const unit = systemdUnitOf(layout.service)
+  if (unit !== undefined && !(await hasUnit(host, unit))) return 'absent'
   try {
     return (await readServiceState(host, layout)) === 'stopped' ? 'stopped' : 'running'
   } catch (error) {

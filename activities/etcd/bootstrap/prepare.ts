@@ -17,6 +17,7 @@ import { noClusterYet, onMemberHosts } from './preconditions.ts'
 import { localPki } from './pki.ts'
 import { pkiFiles } from './plan.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 
 export const bootstrapPrepare = defineAction({
   name: 'etcd.bootstrap.prepare',
@@ -85,9 +86,10 @@ export const bootstrapPrepare = defineAction({
  * `etcd`. Without systemd it is "?", which lets `prepareScript` choose.
  */
 async function customaryUser(host: RemoteHost, { service }: EtcdLayout): Promise<string> {
-  if (service.manager !== 'systemd') return '?'
-  if (!(await hasUnit(host, service.unit))) return 'etcd'
-  const argv = ['systemctl', 'show', '--property=User', '--', service.unit]
+  const unit = systemdUnitOf(service)
+  if (unit === undefined) return '?'
+  if (!(await hasUnit(host, unit))) return 'etcd'
+  const argv = ['systemctl', 'show', '--property=User', '--', unit]
   const { stdout } = await host.exec({ reads: true, argv, privileged: true })
   return stdout.trim().replace(/^User=/, '') || 'root'
 }

@@ -7,6 +7,7 @@ import { hasUnit } from './check.ts'
 import { onEveryHost } from '../../common/on-every-host.ts'
 import { yes } from '../../common/answer.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 import { onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
 
@@ -34,8 +35,8 @@ export const bootstrapUnit = defineAction({
         requires: `A host with systemd has the unit, or ${directory} can be written.`,
       },
       async ({ cluster, host }, context) => {
-        const { service } = layoutOn(clusterNamed(context.inventory, cluster), host)
-        if (service.manager !== 'systemd' || (await hasUnit(context.host(host), service.unit))) return yes
+        const unit = systemdUnitOf(layoutOn(clusterNamed(context.inventory, cluster), host).service)
+        if (unit === undefined || (await hasUnit(context.host(host), unit))) return yes
         return checkHostNeeds(context.host(host), { programs: ['systemctl'], writable: [directory] })
       },
     ),
@@ -44,15 +45,15 @@ export const bootstrapUnit = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const installed = await onEveryHost(cluster, async (host) => {
       const layout = layoutOn(cluster, host)
-      const { service } = layout
-      if (service.manager !== 'systemd') return []
+      const unit = systemdUnitOf(layout.service)
+      if (unit === undefined) return []
       const remote = context.host(host)
-      const mark = `${directory}/${service.unit}.quorate-${context.run.key}`
+      const mark = `${directory}/${unit}.quorate-${context.run.key}`
       const argv = ['test', '-e', mark]
       const own = (await remote.exec({ reads: true, argv, privileged: true })).code === 0
-      if (!own && (await hasUnit(remote, service.unit))) return []
+      if (!own && (await hasUnit(remote, unit))) return []
       const text = unitText({ cluster: name, layout, user: users[host] || 'etcd' })
-      const words = [`${directory}/${service.unit}`, mark]
+      const words = [`${directory}/${unit}`, mark]
       await remote.job(
         jobKey(context),
         { argv: ['sh', '-c', installScript, 'unit', ...words], stdin: text },
@@ -76,10 +77,10 @@ export const bootstrapUnitRemove = defineAction({
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     await onEveryHost(cluster, async (host) => {
-      const { service } = layoutOn(cluster, host)
-      if (service.manager !== 'systemd') return
-      const path = `${directory}/${service.unit}`
-      const words = [path, `${path}.quorate-${context.run.key}`, service.unit]
+      const unit = systemdUnitOf(layoutOn(cluster, host).service)
+      if (unit === undefined) return
+      const path = `${directory}/${unit}`
+      const words = [path, `${path}.quorate-${context.run.key}`, unit]
       const argv = ['sh', '-c', removeScript, 'unit', ...words]
       await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
     })

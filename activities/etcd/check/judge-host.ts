@@ -7,6 +7,7 @@ import { type Mounts, pathSeen } from '../config/mounts.ts'
 import type { HostFacts } from '../host/facts.ts'
 import type { ServiceFacts } from '../managers/proof.ts'
 import { memberOn } from '../../common/look-up.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 /** A difference between the inventory and the present state. */
 export interface Difference {
@@ -86,8 +87,8 @@ function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: Checked
   ]
 }
 
-/** A run brings the programs for static pods when it needs them. */
-const bringsPrograms = ({ service }: EtcdLayout): boolean => service.manager === 'static-pod'
+const bringsPrograms = ({ service }: EtcdLayout): boolean =>
+  serviceManager(service).needsProgramsBrought === true
 
 const askInspect = ({ name }: Cluster): string =>
   `quorate run etcd-inspect -c ${name} names the cause and the next command.`

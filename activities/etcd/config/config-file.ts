@@ -13,9 +13,11 @@ import {
 } from '../settings/settings-text.ts'
 import { manifestFunctions } from './manifest-place.ts'
 import { withPodSettings } from './pod-edit.ts'
-import { isManifest, notWritten, podSettings } from './static-pod.ts'
+import { podSettings } from './static-pod.ts'
 import { unitSettings } from '../settings/unit-settings.ts'
 import { withYamlSettings, yamlSettings } from '../settings/yaml-settings.ts'
+import { isManifest, notWritten } from '../settings/is-manifest.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 /**
  * The format of a configuration. A file of variables is `sourced` if a shell reads it instead of systemd. In every
@@ -46,7 +48,7 @@ file=$(starts_from); [ -f "$file" ] || exit 44; cat "$file"`
 /** Returns the format of a text. systemd ignores lines with `export`, so a file that has some is read by a shell. */
 export function formatOf({ config, service }: Pick<EtcdLayout, 'config' | 'service'>, text: string): Format {
   if (config.format !== 'environment') return config.format
-  return service.manager === 'systemd' && !/^\s*export\s/m.test(text) ? 'environment' : 'sourced'
+  return serviceManager(service).parsesVariables && !/^\s*export\s/m.test(text) ? 'environment' : 'sourced'
 }
 
 /** Returns the settings in a text. Throws `ActionError` if the text has another format or does not start etcd. */

@@ -17,7 +17,7 @@ import { withImageOf } from './pod-edit.ts'
 import { readRunningSettings } from './running-etcd.ts'
 import { readServiceSettings, withServiceTls } from './service-settings.ts'
 import type { Found, SettingChanges } from '../settings/settings-text.ts'
-import { isManifest, notWritten } from './static-pod.ts'
+import { isManifest, notWritten } from '../settings/is-manifest.ts'
 
 /** The input of `etcd.config.write`. */
 export interface ConfigAsked {

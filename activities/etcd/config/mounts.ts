@@ -1,7 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { containerMounts } from '../host/container.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { tlsPaths } from './model-settings.ts'
 
 /** The directories of a host that a container mounts: the path in the container by the path on the host. */
@@ -12,8 +12,9 @@ export async function readMounts(
   host: RemoteHost,
   { mounts, service }: Pick<EtcdLayout, 'mounts' | 'service'>,
 ): Promise<Mounts | undefined> {
-  if (mounts !== undefined || service.manager !== 'docker') return mounts
-  const { code, stdout } = await host.exec({ reads: true, argv: containerMounts(service), privileged: true })
+  const argv = serviceManager(service).mounts
+  if (mounts !== undefined || argv === undefined) return mounts
+  const { code, stdout } = await host.exec({ reads: true, argv, privileged: true })
   if (code !== 0) return undefined
   const pairs = stdout.split('\n').map((line) => line.split('\t'))
   return Object.fromEntries(pairs.flatMap(([from, to]) => (from && to ? [[from, to] as const] : [])))

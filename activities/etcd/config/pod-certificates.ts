@@ -3,9 +3,10 @@ import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { withLocalPrograms } from '../../host/files/local-path.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { profileOf } from './certificate-profile.ts'
 import { findExistingFiles } from './certificates.ts'
 import { readOwnAddresses } from './own-addresses.ts'
@@ -33,7 +34,7 @@ export async function findMissingCertificates(
   const files = ['cert-file', 'key-file', 'peer-cert-file', 'peer-key-file'].map((flag) => settings.get(flag))
   const directory = dirname(files[0] ?? '')
   const isOfKubeadm = files.every((file, index) => file === `${directory}/${made[index]}`)
-  if (layoutOn(cluster, name).service.manager !== 'static-pod' || !isOfKubeadm) return undefined
+  if (!serviceManager(layoutOn(cluster, name).service).isSetUpByKubeadm || !isOfKubeadm) return undefined
   const there = await findExistingFiles(hostNamed(name), files.map(String))
   if (there.size === files.length) return undefined
   for (const signer of Object.values(cluster.members).filter((host) => host !== name)) {
@@ -117,43 +118,8 @@ export async function canSign(host: RemoteHost, directory: string): Promise<bool
   return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }
 
-const canSignScript = `${withLocalPrograms}[ -r "$1/ca.key" ] && [ -r "$1/ca.crt" ] && command -v kubeadm >/dev/null`
+const canSignScript = shellScript('etcd/config/pod-certificates-can-sign.sh')
 
-/**
- * Arguments: directory of the authority, name of the node, its IP address, the address in the inventory, and `readProfileWords`.
- * The default configuration of kubeadm has the format that this version of kubeadm reads.
- * Source: kubeadm, `GetEtcdAltNames` in app/util/pkiutil, and `kubeadm init phase certs --help`.
- */
-export const signScript = String.raw`${withLocalPrograms}
-umask 077
-work=$(mktemp -d) && mkdir "$work/etcd" || exit 1
-trap 'rm -rf "$work"' EXIT
-trap 'exit 1' HUP INT TERM
-ln -s "$1/ca.crt" "$1/ca.key" "$work/etcd/" || exit 1
-kubeadm config print init-defaults | sed "
-  s|^  advertiseAddress: .*|  advertiseAddress: $3|
-  s|^  name: .*|  name: $2|
-  s|^certificatesDir: .*|certificatesDir: $work|
-  s|^encryptionAlgorithm: .*|${'$'}{5:+encryptionAlgorithm: $5}|
-  s|^certificateValidityPeriod: .*|${'$'}{6:+certificateValidityPeriod: $6}|
-  s|^    dataDir: .*|&\\
-    serverCertSANs: [\"$4\"$7]\\
-    peerCertSANs: [\"$4\"$8]|" >"$work/config"
-for one in server peer healthcheck-client; do
-  said=$(kubeadm init phase certs "etcd-$one" --config "$work/config" 2>&1) || { printf '%s\n' "$said" | tail -n 2 >&2; exit 1; }
-done
-cd "$work/etcd" && tar -ch ca.crt server.* peer.* healthcheck-client.* | base64
-`
+export const signScript = shellScript('etcd/config/pod-certificates-sign.sh')
 
-/** Argument: the directory. */
-const placeScript = String.raw`
-umask 077
-mkdir -p "$1" && new=$(mktemp -d "$1/.new.XXXXXX") || exit 1
-trap 'rm -rf "$new"' EXIT
-trap 'exit 1' HUP INT TERM
-base64 -d | tar -x -C "$new" || exit 1
-[ -e "$1/ca.crt" ] || mv "$new/ca.crt" "$1/" || exit 1
-for pair in server peer healthcheck-client; do
-  [ -e "$1/$pair.crt" ] && [ -e "$1/$pair.key" ] || mv -f "$new/$pair.crt" "$new/$pair.key" "$1/" || exit 1
-done
-`
+const placeScript = shellScript('etcd/config/pod-certificates-place.sh')

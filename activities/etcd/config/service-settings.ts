@@ -4,29 +4,23 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { settingsFound } from './config-file.ts'
 import { isTlsSetting, peersUseTls } from './model-settings.ts'
 import { type Found, valuesOf } from '../settings/settings-text.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
-/**
- * Returns the settings that the service manager adds to those in the host's configuration file. They come from the
- * systemd unit with its drop-ins and environment files, or from `run` in a service directory.
- */
+/** Returns the settings that the service manager adds to those in the host's configuration file. */
 export async function readServiceSettings(
   host: RemoteHost,
   { service, config }: EtcdLayout,
 ): Promise<Settings> {
   if (config.format === 'yaml') return new Map()
-  const printed = async (script: string, word: string) => {
-    const argv = ['sh', '-c', script, 'sh', word, config.path]
-    return (await host.exec({ reads: true, argv, privileged: true })).stdout
-  }
-  if (service.manager === 'supervise') return read('script', await printed(runScript, service.directory))
-  if (service.manager !== 'systemd') return new Map()
-  const [unit, variables] = await Promise.all([
-    config.format === 'unit' ? '' : printed(unitScript, service.unit),
-    printed(variablesScript, service.unit),
-  ])
-  return new Map([...read('unit', unit), ...read('environment', variables)])
+  const sources = serviceManager(service).settings?.(config) ?? []
+  const found = await Promise.all(
+    sources.map(async ({ format, command: argv }) =>
+      read(format, (await host.exec({ reads: true, argv, privileged: true })).stdout),
+    ),
+  )
+  return new Map(found.flatMap((settings) => [...settings]))
 }
 
 /** Adds the TLS settings of the service to those of a file that lacks them. Some installers keep them in a drop-in. */
@@ -53,16 +47,3 @@ function read(format: 'unit' | 'script' | 'environment', text: string): Settings
     throw error
   }
 }
-
-const unitScript = 'systemctl cat "$1" 2>/dev/null; exit 0'
-
-const variablesScript = String.raw`
-systemctl show --property=EnvironmentFiles "$1" 2>/dev/null |
-  sed -n 's/^EnvironmentFiles=//; s/ (ignore_errors=[a-z]*)$//p' |
-  while IFS= read -r file; do
-    [ "$file" = "$2" ] || cat "$file" 2>/dev/null
-    echo
-  done
-`
-
-const runScript = '[ "$1/run" = "$2" ] || cat "$1/run" 2>/dev/null; exit 0'

@@ -7,6 +7,7 @@ import { findTlsPaths } from './mounts.ts'
 import { readRunningSettings } from './running-etcd.ts'
 import { withServiceTls } from './service-settings.ts'
 import { type Found, valuesOf } from '../settings/settings-text.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 
 /**
  * Reads the settings in a host's file. Certificates and keys have their paths on the host. Returns `undefined` if there
@@ -73,7 +74,7 @@ async function specifiersOn(host: RemoteHost, { service }: EtcdLayout): Promise<
   const argv = ['sh', '-c', 'uname -n; cat /etc/machine-id; uname -r']
   const { stdout } = await host.exec({ reads: true, argv })
   const [H = '', m = '', v = ''] = stdout.split('\n')
-  const n = service.manager === 'systemd' ? service.unit : ''
+  const n = systemdUnitOf(service) ?? ''
   const N = n.replace(/\.\w+$/, '')
   const [p = '', i = ''] = N.split('@')
   const all = { H, l: H.replace(/\..*/, ''), m, v, n, N, p, i }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { settingsIn, withSettings } from './config-file.ts'
 import { judgePodData } from './pod-data.ts'
 import { imageIn, withImage } from './pod-edit.ts'
-import { isManifest } from './static-pod.ts'
+import { isManifest } from '../settings/is-manifest.ts'
 
 /** The manifest that kubeadm writes, with another mount for the certificates. */
 const manifest = `apiVersion: v1

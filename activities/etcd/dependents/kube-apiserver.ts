@@ -7,6 +7,7 @@ import { ActionError, attempt } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
+import { podManifestOf } from '../managers/static-pod.ts'
 import {
   chooseServers,
   manifestWithServers,
@@ -64,8 +65,9 @@ async function besideStaticPods(
   const asked = await Promise.all(
     Object.entries(etcd).map(async ([host, { service }]) => {
       const isNamed = after.kubeApiserver.some((file) => file.host === host)
-      if (service.manager !== 'static-pod' || isNamed || leftOut.includes(host)) return []
-      const usual = join(dirname(service.manifest), 'kube-apiserver.yaml')
+      const manifest = podManifestOf(service)
+      if (manifest === undefined || isNamed || leftOut.includes(host)) return []
+      const usual = join(dirname(manifest), 'kube-apiserver.yaml')
       return [{ host, usual, ...(await attempt(() => findManifest(context, host, usual))) }]
     }),
   )

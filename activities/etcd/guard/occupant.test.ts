@@ -90,6 +90,15 @@ const cluster = (
 test.each<[string, Cluster, RegExp | undefined]>([
   ['another service and directory', cluster('b', { h1: layout('b', '/b') }, { b1: 'h1' }), undefined],
   ['the same service', cluster('b', { h1: layout('a', '/b') }, { b1: 'h1' }), /b1 of b has the same service/],
+  [
+    'the same service, which it stops without SIGHUP',
+    cluster(
+      'b',
+      { h1: { ...layout('a', '/b'), service: { manager: 'systemd', unit: 'a', sighup: false } } },
+      { b1: 'h1' },
+    ),
+    /b1 of b has the same service/,
+  ],
   ['the same directory', cluster('b', { h1: layout('b', '/a') }, { b1: 'h1' }), /b1 of b/],
   [
     'the same under another name of the host',

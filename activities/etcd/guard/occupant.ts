@@ -142,5 +142,7 @@ function sameMachine({ hosts }: Inventory, one: string, other: string): boolean 
 }
 
 function sameEtcd(one: EtcdLayout, other: EtcdLayout): boolean {
-  return one.dataDir === other.dataDir || JSON.stringify(one.service) === JSON.stringify(other.service)
+  // The way to stop a service does not make it another one.
+  const keyOf = ({ service }: EtcdLayout) => JSON.stringify({ ...service, sighup: undefined })
+  return one.dataDir === other.dataDir || keyOf(one) === keyOf(other)
 }

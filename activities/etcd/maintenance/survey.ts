@@ -15,6 +15,7 @@ import { examineQuorum } from '../guard/quorum-lost.ts'
 import { kubernetesInspect } from '../../kubernetes/inspect.ts'
 import { controlPlane as controlPlaneOutput } from '../../kubernetes/judge.ts'
 import { lookAtAddresses, placesAfter } from '../readdress/look.ts'
+import { podManifestOf } from '../managers/static-pod.ts'
 import { sshLine } from './command-line.ts'
 import { findMoves, setAsideByRestore } from './interrupted.ts'
 import { awaitRestarts } from './survey-restart.ts'
@@ -141,7 +142,7 @@ async function controlPlaneOf(
   cluster: Cluster,
   etcd: Inspection,
 ): Promise<Surveyed['controlPlane']> {
-  const hasPods = Object.values(cluster.etcd).some(({ service }) => service.manager === 'static-pod')
+  const hasPods = Object.values(cluster.etcd).some(({ service }) => podManifestOf(service) !== undefined)
   if (!hasPods && cluster.after.kubeApiserver.length === 0 && etcd.quorumLives === 'yes')
     return { planes: [], stopped: [] }
   return controlPlaneOutput.parse(await kubernetesInspect.prepare({ cluster: cluster.name }).run(context))

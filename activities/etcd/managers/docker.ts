@@ -1,7 +1,7 @@
 import type { DockerService } from '../../../dsl/inventory/inventory.ts'
-import { containerScript } from '../host/container.ts'
-import type { ServiceManager } from './service-manager.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { logWords, sh } from './commands.ts'
+import type { ServiceManager } from './service-manager.ts'
 
 /**
  * Runs etcd in an existing container. Docker cannot forbid a start, so the fence sets the restart policy to `no` and
@@ -15,41 +15,33 @@ import { shellScript } from '../../common/shell-script.ts'
  *   Source: docker/compose, pkg/compose/convergence.go, `recreateContainer`.
  */
 export function docker({ container }: DockerService): ServiceManager {
-  const run = (text: string) => ['sh', '-c', `${containerScript}${text}`, 'docker', container]
+  const run = (script: string, ...words: readonly string[]) => sh(script, 'docker', container, ...words)
   return {
-    start: run(startScript),
-    stop: run('docker stop --time 60 "$(actual)" >/dev/null'),
-    status: run(statusScript),
-    enable: run(enableScript),
-    disable: run(disableScript),
-    fenced: run('is_fenced && exit 0; exit 3'),
+    start: run(scripts.start),
+    stop: run(scripts.stop),
+    status: run(scripts.status),
+    enable: run(scripts.enable),
+    disable: run(scripts.disable),
+    fenced: run(scripts.fenced),
+    statusText: `docker inspect ${container}`,
+    log: (limits) => run(scripts.log, ...logWords(limits)),
+    owner: (dataDir) => run(scripts.owner, dataDir),
+    mounts: run(scripts.mounts),
+    startSources: run(scripts.sources),
+    programsInImage: true,
+    hasFixedImage: true,
   }
 }
 
-const blocks = shellScript('etcd/managers/docker/blocks.sh')
-
-const statusScript = shellScript('etcd/managers/docker/status.sh')
-
-const startScript = shellScript('etcd/managers/docker/start.sh')
-
-/**
- * Also sets a restart policy, because otherwise the container would stay down after a reboot. Fences of older versions
- * have one placeholder and no label.
- */
-const enableScript = String.raw`
-if is_fenced; then
-  if has "$fenced"; then
-    ${blocks}
-    [ ! -d "$hostname" ] || rmdir "$hostname" || exit 1
-    ! has "$next" || docker rm "$next" >/dev/null || exit 1
-  fi
-  for keeper in $(docker ps --all --quiet --filter "label=quorate.fence=$name"); do
-    docker rm "$keeper" >/dev/null || exit 1
-  done
-  ! has "$fenced" || docker rename "$fenced" "$name" || exit 1
-fi
-has "$name" || fail "there is no container $name: create it, for example with docker compose create, then retry"
-[ "$(field "$name" '{{.HostConfig.RestartPolicy.Name}}')" != no ] || docker update --restart=unless-stopped "$name" >/dev/null
-`
-
-const disableScript = shellScript('etcd/managers/docker/disable.sh')
+const scripts = {
+  start: shellScript('etcd/managers/docker/start.sh'),
+  stop: shellScript('etcd/managers/docker/stop.sh'),
+  status: shellScript('etcd/managers/docker/status.sh'),
+  enable: shellScript('etcd/managers/docker/enable.sh'),
+  disable: shellScript('etcd/managers/docker/disable.sh'),
+  fenced: shellScript('etcd/managers/docker/fenced.sh'),
+  log: shellScript('etcd/managers/docker/log.sh'),
+  owner: shellScript('etcd/managers/docker/owner.sh'),
+  mounts: shellScript('etcd/managers/docker/mounts.sh'),
+  sources: shellScript('etcd/managers/docker/sources.sh'),
+}

@@ -1,9 +1,9 @@
-import type { EtcdLayout, ScriptService, Service } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { docker } from './docker.ts'
+import { script } from './script.ts'
 import type { ServiceManager } from './service-manager.ts'
-import { startScript } from './scripts.ts'
 import { refuseStaticPod, staticPod } from './static-pod.ts'
 import { supervise } from './supervise.ts'
 import { systemd } from './systemd.ts'
@@ -11,6 +11,7 @@ import { systemd } from './systemd.ts'
 /** `restarting`: etcd ended, for example by a crash, and its service manager is about to start it again. */
 export type ServiceState = 'running' | 'restarting' | 'stopped'
 
+/** The registry of service managers. */
 export function serviceManager(service: Service): ServiceManager {
   switch (service.manager) {
     case 'script':
@@ -26,18 +27,6 @@ export function serviceManager(service: Service): ServiceManager {
   }
 }
 
-/** Returns the commands of a service that consists of scripts. A start fails if etcd does not run one second later. */
-function script({ start, stop, status, enable, disable }: ScriptService): ServiceManager {
-  const words = [String(start.length), ...start, ...status]
-  return {
-    start: ['sh', '-c', startScript, 'start', ...words],
-    stop,
-    status,
-    enable,
-    disable,
-  }
-}
-
 /**
  * Returns the state of etcd's service on a host. Throws `ActionError` if it is unknown, and `RefusedError` if the
  * kubelet runs etcd.
@@ -47,7 +36,7 @@ export async function readServiceState(
   layout: Pick<EtcdLayout, 'service' | 'config'>,
 ): Promise<ServiceState> {
   const { service } = layout
-  const { status } = serviceManager(service)
+  const { status, statusText } = serviceManager(service)
   const [{ code, stdout, stderr }] = await Promise.all([
     host.exec({ reads: true, argv: status, privileged: true }),
     refuseStaticPod(host, layout),
@@ -56,7 +45,7 @@ export async function readServiceState(
   if (state) return state
   const output = stderr.trim() || stdout.trim()
   throw new ActionError(
-    `The status of etcd's service on ${host.name} is unknown: ${statusCommand(service)} ended with exit code ${code}${output && ` (${output})`}. Correct etcd.service in the inventory.`,
+    `The status of etcd's service on ${host.name} is unknown: ${statusText} ended with exit code ${code}${output && ` (${output})`}. Correct etcd.service in the inventory.`,
   )
 }
 
@@ -74,19 +63,3 @@ const states: ReadonlyMap<number, ServiceState> = new Map([
   [3, 'stopped'],
   [5, 'restarting'],
 ])
-
-/** Returns the status command, for an error message. */
-function statusCommand(service: Service): string {
-  switch (service.manager) {
-    case 'script':
-      return service.status.join(' ')
-    case 'systemd':
-      return `systemctl show ${service.unit}`
-    case 'docker':
-      return `docker inspect ${service.container}`
-    case 'supervise':
-      return `svstat ${service.directory}`
-    case 'static-pod':
-      return `the look at ${service.manifest}`
-  }
-}

@@ -1,16 +1,24 @@
 #!/bin/sh
-# `of_data` prints the owner of the database, which etcd has created, or else of a directory for it. A mount point of
-# root without data and without etcd's mode tells nothing: every new file system is like that.
+# Functions for the `owner.sh` of a service manager. They read `data`, the data directory.
+#
+#   found OWNER       prints the owner and ends the script, unless the owner is ""
+#   found_own_user    ends the script; prints its user unless that is root, because only root can give files away
+#   names_of PATH     prints the USER:GROUP of a file
+#   of_data           prints the owner of the database, which etcd has created, or else of a directory for it
+#
+# A mount point of root without data and without etcd's mode tells nothing: every new file system is like that.
 
 . ../../host/inspect/place-functions.sh
-data=$2
 found() { [ -z "$1" ] || { echo "$1"; exit 0; }; }
+found_own_user() { [ "$(id -u)" -eq 0 ] || found "$(id -un):$(id -gn)"; exit 0; }
+# shellcheck disable=SC2012 # POSIX has no other program that prints the owner.
 names_of() { ls -ldL -- "$1" | { read -r _ _ user group _; echo "$user:$group"; }; }
 of_data() {
   for below in /member/snap/db ''; do
-    for path in "$data" "$data".quorate-* "$data"/.quorate-*; do
-      [ -d "$path" ] && [ -e "$path$below" ] || continue
+    for path in "${data?}" "$data".quorate-* "$data"/.quorate-*; do
+      if [ ! -d "$path" ] || [ ! -e "$path$below" ]; then continue; fi
       names=$(names_of "$path$below")
+      # shellcheck disable=SC2010 # grep reads the mode, not the name.
       [ "${names%:*}" != root ] || holds_data "$path" || ! is_fixed "$data" ||
         ls -ldL -- "$path" | grep -q "^drwx------" || continue
       echo "$names"

@@ -1,13 +1,12 @@
-import type { EtcdLayout, StaticPodService } from '../../../dsl/inventory/inventory.ts'
-import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import { manifestFunctions } from '../config/manifest-place.ts'
-import { isManifest, notWritten } from '../config/static-pod.ts'
+import type { EtcdLayout, Service, StaticPodService } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { podEnd } from './pod-end.ts'
-import type { ServiceManager } from './service-manager.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { isManifest, notWritten } from '../settings/is-manifest.ts'
+import { logWords, sh } from './commands.ts'
+import type { ServiceManager } from './service-manager.ts'
 
 /**
  * Runs etcd as a static pod. etcd stops when its manifest leaves the kubelet's folder, and starts when it is back. The
@@ -19,29 +18,46 @@ import { shellScript } from '../../common/shell-script.ts'
  * program that lists them.
  */
 export function staticPod({ manifest }: StaticPodService): ServiceManager {
-  const run = (text: string) => command(manifest, text)
+  const run = (script: string, ...words: readonly string[]) => sh(script, 'static-pod', manifest, ...words)
   return {
-    start: run(startScript),
-    stop: run(stopScript),
-    status: run(statusScript),
-    enable: run(enableScript),
-    disable: run(disableScript),
-    fenced: run('[ -d "$manifest" ] && [ -z "$(copies)" ] && exit 0; exit 3'),
+    start: run(scripts.start),
+    stop: run(scripts.stop),
+    status: run(scripts.status),
+    enable: run(scripts.enable),
+    disable: run(scripts.disable),
+    fenced: run(scripts.fenced),
+    statusText: `the look at ${manifest}`,
+    checkReady: (host) => podCanStart(host, manifest),
+    log: (limits) => run(scripts.log, ...logWords(limits)),
+    owner: () => run(scripts.owner),
+    startSources: sh(scripts.sources, 'static-pod'),
+    programsInImage: true,
+    needsProgramsBrought: true,
+    isSetUpByKubeadm: true,
   }
 }
 
-const command = (manifest: string, text: string): readonly string[] => [
-  'sh',
-  '-c',
-  `${manifestFunctions}${podEnd}${common}${text}`,
-  'static-pod',
-  manifest,
-]
+/** Returns the path of the manifest if a kubelet runs etcd. It is for code that reads or writes manifests. */
+export const podManifestOf = (service: Service | undefined): string | undefined =>
+  service?.manager === 'static-pod' ? service.manifest : undefined
+
+const scripts = {
+  start: shellScript('etcd/managers/static-pod/start.sh'),
+  stop: shellScript('etcd/managers/static-pod/stop.sh'),
+  status: shellScript('etcd/managers/static-pod/status.sh'),
+  enable: shellScript('etcd/managers/static-pod/enable.sh'),
+  disable: shellScript('etcd/managers/static-pod/disable.sh'),
+  fenced: shellScript('etcd/managers/static-pod/fenced.sh'),
+  obstacles: shellScript('etcd/managers/static-pod/obstacles.sh'),
+  log: shellScript('etcd/managers/static-pod/log.sh'),
+  owner: shellScript('etcd/managers/static-pod/owner.sh'),
+  sources: shellScript('etcd/managers/static-pod/sources.sh'),
+}
 
 /** Answers whether the pod on a host can be stopped and started, also after its fence is lifted. */
-export async function podCanStart(host: RemoteHost, { manifest }: StaticPodService): Promise<Answer> {
+export async function podCanStart(host: RemoteHost, manifest: string): Promise<Answer> {
   const asked = await attempt(() =>
-    host.exec({ reads: true, argv: command(manifest, obstaclesScript), privileged: true }),
+    host.exec({ reads: true, argv: sh(scripts.obstacles, 'static-pod', manifest), privileged: true }),
   )
   if ('why' in asked) return unknown(asked.why)
   if (asked.value.code !== 0)
@@ -49,37 +65,6 @@ export async function podCanStart(host: RemoteHost, { manifest }: StaticPodServi
   const lines = asked.value.stdout.split('\n').filter(Boolean)
   return unlessProblems(lines.map((line) => `On ${host.name}, ${line}.`))
 }
-
-const obstaclesScript = shellScript('etcd/managers/static-pod/obstacles.sh')
-
-const common = shellScript('etcd/managers/static-pod/functions.sh')
-
-const statusScript = shellScript('etcd/managers/static-pod/status.sh')
-
-const startScript = shellScript('etcd/managers/static-pod/start.sh')
-
-const stopScript = `
-take_away
-until_gone etcd
-exit 0
-`
-
-const enableScript = String.raw`
-[ -d "$manifest" ] || exit 0
-rm -f "$note" && rmdir "$manifest" 2>/dev/null ||
-  fail "the fence $manifest is not empty: somebody put a file into it ($(ls "$manifest" | head -n 3 | tr '\n' ' ')). Move it elsewhere, then retry"
-`
-
-const disableScript = String.raw`
-pid=$(running)
-[ -z "$pid" ] || fail "etcd runs on this host (process $pid), and a static pod cannot be fenced while it runs. Stop it first"
-take_away
-mkdir -p "$manifest" || exit 1
-cat >"$note" <<'NOTE'
-Quorate has fenced etcd on this host: it must not be started here. Its data has moved, or is stale, or was given up.
-The opposite is the action service.enable.
-NOTE
-`
 
 /**
  * Throws `RefusedError` if the kubelet runs etcd on a host and the inventory names another service manager, which then

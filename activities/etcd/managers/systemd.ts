@@ -1,51 +1,47 @@
-import type { SystemdService } from '../../../dsl/inventory/inventory.ts'
-import type { ServiceManager } from './service-manager.ts'
+import type { Service, SystemdService } from '../../../dsl/inventory/inventory.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { logWords, sh } from './commands.ts'
+import type { ServiceManager, SettingsSource } from './service-manager.ts'
 
 /**
  * Runs etcd as a systemd unit. The fence is a drop-in with an assertion that always fails. A mask does not work for
  * units in /etc, and with a failed condition `systemctl start` would report success.
  */
-export function systemd({ unit }: SystemdService): ServiceManager {
-  const run = (text: string) => ['sh', '-c', `${common}${text}`, 'systemd', unit]
+export function systemd({ unit, sighup = true }: SystemdService): ServiceManager {
+  const run = (script: string, ...words: readonly string[]) => sh(script, 'systemd', unit, ...words)
+  const unitText: SettingsSource = { format: 'unit', command: run('systemctl cat "$1" 2>/dev/null; exit 0') }
   return {
-    start: run(startScript),
-    stop: ['sh', '-c', stopScript, 'systemd', unit],
-    status: run(statusScript),
-    enable: run(enableScript),
-    disable: run(disableScript),
-    fenced: run('if fenced; then exit 0; else exit 3; fi'),
-    // Older lines belong to an earlier start.
+    start: run(scripts.start),
+    stop: run(scripts.stop, sighup ? 'yes' : 'no'),
+    status: run(scripts.status),
+    enable: run(scripts.enable),
+    disable: run(scripts.disable),
+    fenced: run(scripts.fenced),
+    statusText: `systemctl show ${unit}`,
+    log: (limits) => run(scripts.log, ...logWords(limits)),
+    owner: (dataDir) => run(scripts.owner, dataDir),
+    settings: ({ format, path }) => [
+      ...(format === 'unit' ? [] : [unitText]),
+      { format: 'environment', command: run(scripts.variables, path) },
+    ],
+    startSources: run(scripts.sources),
+    parsesVariables: true,
   }
 }
 
-const common = shellScript('etcd/managers/systemd/functions.sh')
+/** Returns the unit if systemd runs etcd. It is for code that reads or writes units. */
+export const systemdUnitOf = (service: Service): string | undefined =>
+  service.manager === 'systemd' ? service.unit : undefined
 
-const statusScript = String.raw`
-look
-[ "$load" != not-found ] || missing
-echo "$active ($sub)"
-case $active in
-  active | reloading | deactivating) exit 0 ;;
-  activating) case $sub in auto-restart*) exit 5 ;; *) exit 0 ;; esac ;;
-  inactive | failed) exit 3 ;;
-  *) exit 1 ;;
-esac
-`
-
-const startScript = shellScript('etcd/managers/systemd/start.sh')
-
-const stopScript = shellScript('etcd/managers/systemd/stop.sh')
-
-const enableScript = String.raw`
-look
-[ "$load" != not-found ] || missing
-rm -f "$fence" || exit 1
-rmdir "$dir" 2>/dev/null
-[ "$load" != masked ] || systemctl unmask "$unit" || exit 1
-[ "$file" = enabled ] || systemctl enable "$unit" || exit 1
-! reads_fence || { systemctl daemon-reload && look; } || exit 1
-[ "$load" != masked ] || fail "$unit is still masked"
-`
-
-const disableScript = shellScript('etcd/managers/systemd/disable.sh')
+const scripts = {
+  start: shellScript('etcd/managers/systemd/start.sh'),
+  stop: shellScript('etcd/managers/systemd/stop.sh'),
+  status: shellScript('etcd/managers/systemd/status.sh'),
+  enable: shellScript('etcd/managers/systemd/enable.sh'),
+  disable: shellScript('etcd/managers/systemd/disable.sh'),
+  fenced: shellScript('etcd/managers/systemd/fenced.sh'),
+  log: shellScript('etcd/managers/systemd/log.sh'),
+  owner: shellScript('etcd/managers/systemd/owner.sh'),
+  variables: shellScript('etcd/managers/systemd/variables.sh'),
+  sources: shellScript('etcd/managers/systemd/sources.sh'),
+}

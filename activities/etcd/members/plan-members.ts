@@ -9,6 +9,7 @@ import {
   standingText,
   whyNotAdd,
 } from '../guard/projected-quorum.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 export interface MembershipRequest {
   readonly change: 'expand' | 'shrink' | 'replace' | 'move'
@@ -101,7 +102,7 @@ function nameAfter(
 
 /** kubeadm names each member after its node. Source: kubeadm, `getEtcdCommand` in app/phases/etcd/local.go. */
 const isNamedAfterHost = ({ etcd }: Cluster, host: string): boolean =>
-  etcd[host]?.service.manager === 'static-pod'
+  etcd[host] !== undefined && serviceManager(etcd[host].service).isSetUpByKubeadm === true
 
 /**
  * Orders the changes: dead members first, because they weaken the quorum; the leader last, so that it changes only

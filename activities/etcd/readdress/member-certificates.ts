@@ -5,6 +5,7 @@ import { findTlsPaths } from '../config/mounts.ts'
 import { certificatesIn, namesOf } from '../../host/inspect/judge-certificate.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 /**
  * Where a host gets its certificates for the new address: `kept` if the present ones are good for it, `given` if a person
@@ -53,7 +54,8 @@ export async function checkCertificateNeed({
   const [first] = wrong
   if (first === undefined) return { source: 'kept', problems: [] }
   const ofKubeadm = wrong.every(({ path }) => /\/(server|peer)\.crt$/.test(path))
-  if (layout.service.manager === 'static-pod' && ofKubeadm && (await canSign(remote, dirname(first.path))))
+  const { isSetUpByKubeadm } = serviceManager(layout.service)
+  if (isSetUpByKubeadm && ofKubeadm && (await canSign(remote, dirname(first.path))))
     return { source: 'signed', problems: [] }
   const names = [...namesOf(first.leaf), ...first.missing.map((address) => `IP:${address}`)]
   return {

@@ -10,6 +10,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { refuseStaticPod } from '../managers/static-pod.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { canRestore } from './can-restore.ts'
 import { fieldsOf } from './survey-view.ts'
 import { restoreToken } from './restore-script.ts'
@@ -130,8 +131,11 @@ export function placeMembers(
   const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
   const spares = cluster.spares.filter((host) => !unreachable.includes(host))
   // kubeadm names each member after its node, and a member with the name of a lost node would keep that node out.
-  const isNamedAfterHost = (host: string): boolean =>
-    cluster.etcd?.[host]?.service.manager === 'static-pod' && !Object.hasOwn(cluster.members, host)
+  const isNamedAfterHost = (host: string): boolean => {
+    const layout = cluster.etcd?.[host]
+    if (layout === undefined || Object.hasOwn(cluster.members, host)) return false
+    return serviceManager(layout.service).isSetUpByKubeadm === true
+  }
   const seats: MemberPlacement[] = []
   const left: string[] = []
   for (const [member, from] of Object.entries(cluster.members)) {

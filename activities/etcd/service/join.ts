@@ -5,13 +5,13 @@ import { type ActionContext, defineAction, type Precondition } from '../../engin
 import { no, unknown, yes } from '../../common/answer.ts'
 import { readDataDirectories, type DataDirectory } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
-import { prepareFunction } from '../host/scripts.ts'
 import { readOwner } from '../managers/owner.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
 import { readMembershipNow, voicesBut } from '../guard/member-change.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { startPreconditions } from './preconditions.ts'
@@ -172,9 +172,4 @@ async function ownerFor(cluster: Cluster, at: string, context: ActionContext): P
   return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
 }
 
-/** Arguments: data directory, owner or "", start command. */
-const joinScript = `${prepareFunction}
-prepare_directory "$1" "$2" || exit 1
-shift 2
-"$@"
-`
+const joinScript = shellScript('etcd/service/join.sh')

@@ -3,6 +3,7 @@ import { notMountedText } from '../../host/inspect/not-mounted.ts'
 import { minorOf } from '../client/versions.ts'
 import type { RefusedSetting } from '../config/refused-settings.ts'
 import { variableOf } from '../settings/settings-text.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 import { isRemoved, judgeNextSettings, type SettingsSeen } from './judge-next-settings.ts'
 import type { SeenTlsFile, StartFiles } from './start-files.ts'
 import { breaks, type StartFinding } from './start-finding.ts'
@@ -41,7 +42,7 @@ export function judgeNextStart(seen: NextStart): readonly StartFinding[] {
 
 function service({ host, layout, sources, files, hasConfig }: NextStart): readonly StartFinding[] {
   const { unit, missing, fenced, running } = sources
-  const name = layout.service.manager === 'systemd' ? layout.service.unit : 'etcd'
+  const name = systemdUnitOf(layout.service) ?? 'etcd'
   const load = unit.get('LoadState') ?? 'loaded'
   if (load === 'masked')
     return [

@@ -6,6 +6,7 @@ import { environmentSettings } from '../settings/environment-file.ts'
 import { scriptSettings } from '../settings/script-settings.ts'
 import type { Found, SettingChanges } from '../settings/settings-text.ts'
 import { unitSettings } from '../settings/unit-settings.ts'
+import { serviceManager } from '../managers/manager.ts'
 import type { SourceText, StartSources } from './start-sources.ts'
 
 /** A setting, with the file or other place that has it. */
@@ -36,7 +37,6 @@ export function nextSettings(
   { changes = {}, isNew = false }: { readonly changes?: SettingChanges; readonly isNew?: boolean } = {},
 ): NextSettings {
   const { path, format } = layout.config
-  const { manager } = layout.service
   const own = withChanges(
     text === undefined ? [] : placed(settingsFound(formatOf(layout, text), text), path),
     {
@@ -81,7 +81,7 @@ export function nextSettings(
     }),
     complete: direct || format === 'yaml' || format === 'manifest',
     inContainer:
-      manager === 'docker' ||
+      serviceManager(layout.service).mounts !== undefined ||
       ['RootDirectory', 'RootImage', 'BindPaths', 'BindReadOnlyPaths'].some((name) => unit.get(name)) ||
       [command, ...scripts].some((each) => containerTools.test(withoutComments(each))),
   }

@@ -12,7 +12,7 @@ import { tlsPaths } from '../config/model-settings.ts'
 import { readMounts, pathOnHost } from '../config/mounts.ts'
 import { findRefusedSettings } from '../config/refused-settings.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
-import { podCanStart } from '../managers/static-pod.ts'
+import { serviceManager } from '../managers/manager.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
 import { judgeNextStart, type NextStart } from './judge-next-start.ts'
 import { type NextSettings, nextSettings } from './next-settings.ts'
@@ -44,7 +44,7 @@ export async function checkNextStart(
   const host = context.host(where.host)
   const [seen, ofPod] = await Promise.all([
     attempt(() => readNextStart(host, layout, planned)),
-    podFindings(host, layout),
+    readManagerFindings(host, layout),
   ])
   if ('value' in seen) {
     const { program, running } = seen.value.sources
@@ -57,8 +57,11 @@ export async function checkNextStart(
   return [{ kind: 'unread', severity: 'unknown', problem, cure: 'Correct that first.' }]
 }
 
-async function podFindings(host: RemoteHost, { service }: EtcdLayout): Promise<readonly StartFinding[]> {
-  const answer = service.manager === 'static-pod' ? await podCanStart(host, service) : yes
+async function readManagerFindings(
+  host: RemoteHost,
+  { service }: EtcdLayout,
+): Promise<readonly StartFinding[]> {
+  const answer = (await serviceManager(service).checkReady?.(host)) ?? yes
   if (answer.is === 'yes') return []
   const severity = answer.is === 'no' ? 'breaks' : 'unknown'
   return [{ kind: 'service', severity, problem: answer.why, cure: 'Correct that first.' }]

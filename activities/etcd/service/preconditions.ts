@@ -10,6 +10,7 @@ import { EtcdError } from '../client/errors.ts'
 import { asChanges } from '../config/config-plan.ts'
 import { readServiceFacts } from '../managers/proof.ts'
 import { refuseStaticPod } from '../managers/static-pod.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 import { outsideUnit } from './judge-next-start.ts'
 import { isStartSound, checkNextStart } from './next-start.ts'
 import type { StartFinding } from './start-finding.ts'
@@ -164,9 +165,10 @@ export const comesBack: Precondition<Stop> = {
 
 async function runsInItsUnit(where: Where, context: ActionContext): Promise<Answer> {
   const { host, layout } = placeOf(where, context)
-  if (layout.service.manager !== 'systemd') return yes
+  const unit = systemdUnitOf(layout.service)
+  if (unit === undefined) return yes
   const pid = (await readStartSources(host, layout)).running?.outsideUnit
-  return pid === undefined ? yes : isStartSound([outsideUnit(host.name, layout.service.unit, pid)])
+  return pid === undefined ? yes : isStartSound([outsideUnit(host.name, unit, pid)])
 }
 
 async function isSeenNotToServe({ cluster, host }: Where, context: ActionContext): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { inTurn } from '../managers/scripts.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'
 import { provenField, startEtcd } from './start.ts'
@@ -35,13 +35,16 @@ export const serviceRestart = defineAction({
     const serving = await checkServing(asked, context)
     // A member that serves with its data cannot have a second instance. Data at rest can.
     const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
+    const stop = stopCommand(asked, context, serving.identity)
     const proven = await startEtcd(context, {
       host,
       layout,
       memberId: identity.memberId,
       hasData: true,
-      first: inTurn(stopCommand(asked, context, serving.identity)),
+      first: { script: inTurnScript, words: [String(stop.length), ...stop] },
     })
     return { state: 'running', ...identity, proven }
   },
 })
+
+const inTurnScript = shellScript('etcd/service/in-turn.sh')

@@ -1,14 +1,18 @@
 #!/bin/sh
-# Arguments: user; data directory in the inventory and in the settings; the same for the log; then each file with the
-# certificate that it is the key of, or "".
+# Examines the files that etcd opens at its start, as etcd's user where the host allows that. Prints a line for each
+# finding, then `file STATE` and the certificates for each file. start-files.ts parses the output.
+# Arguments: USER; DATA-DIRECTORY in the inventory and in the settings; LOG-DIRECTORY in both; then each FILE with the
+# CERTIFICATE that it is the key of, or "".
 # Source: etcd 3.4 to 3.7, `bootstrapClusterWithWAL` (`IsDirWriteable`), and `TLSInfo.baseConfig` in pkg/transport.
 
+user=$1 data=$2 data_set=$3 log=$4 log_set=$5; shift 5
 . ../../host/inspect/not-mounted-function.sh
-user=$1 data=$2 log=$4
-{ [ "$2" = "$3" ] || [ "$2" -ef "$3" ]; } && echo 'same data'
-{ [ "$4" = "$5" ] || [ "$4" -ef "$5" ]; } && echo 'same log'
+
+# shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+is_same() { [ "$1" = "$2" ] || [ "$1" -ef "$2" ]; }
+is_same "$data" "$data_set" && echo 'same data'
+is_same "$log" "$log_set" && echo 'same log'
 echo "not mounted $(not_mounted "$data" "$log")"
-shift 5
 case $user in
   '' | --*) ;;
   *)
@@ -16,7 +20,9 @@ case $user in
     if id "$name" >/dev/null 2>&1; then user="--reuid=$name --regid=${group:-$(id -g "$name")} --init-groups"
     else user=; case $name in *[!0-9]*) echo 'no user' ;; esac; fi ;;
 esac
+# shellcheck disable=SC2086 # `user` holds several options.
 [ -n "$user" ] && [ "$(id -u)" -eq 0 ] && setpriv $user true 2>/dev/null || user=
+# shellcheck disable=SC2086 # `user` holds several options.
 may() { if [ -n "$user" ]; then setpriv $user test "$@"; else test "$@"; fi; }
 closed_above() {
   closed=
@@ -27,7 +33,9 @@ closed_above() {
 }
 for newest in "$log"/*.wal; do :; done
 [ -e "$newest" ] || for process in /proc/[0-9]*; do
-  { read -r name <"$process/comm"; } 2>/dev/null && [ "$name" = etcd ] || continue
+  { read -r name <"$process/comm"; } 2>/dev/null || continue
+  [ "$name" = etcd ] || continue
+  # shellcheck disable=SC2010 # grep reads the targets of the links.
   ! ls -l "$process/fd" 2>/dev/null | grep -F " $(readlink -m "$log")/" | grep -q '\.wal (deleted)$' || echo 'log deleted'
 done
 for path in "$data" "$data/member" "$data/member/snap" "$data/member/snap/db" "$log" "$newest"; do
@@ -37,7 +45,9 @@ for path in "$data" "$log"; do
   case $path in "$data"/*) continue ;; esac
   above=${path%/*}
   while [ -n "$above" ] && [ ! -e "$above" ]; do above=${above%/*}; done
-  may -x "$above/" && { [ ! -L "$path" ] || may -e "$path/"; } || { echo "behind $(closed_above "$path")"; break; }
+  may -x "$above/" && { [ ! -L "$path" ] || may -e "$path/"; } && continue
+  echo "behind $(closed_above "$path")"
+  break
 done
 fits() {
   [ -n "$2" ] && cert=$(openssl x509 -in "$2" -noout -pubkey 2>/dev/null) &&

@@ -1,10 +1,9 @@
-import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { processSettings } from '../config/running-etcd.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { Found } from '../settings/settings-text.ts'
-import { shellScript } from '../../common/shell-script.ts'
 
 /** A text that takes part in the start of etcd. */
 export interface SourceText {
@@ -49,31 +48,15 @@ interface RunningEtcd {
 /** Reads the sources of the next start on a host, with one command. Throws `ActionError` if that fails. */
 export async function readStartSources(host: RemoteHost, layout: EtcdLayout): Promise<StartSources> {
   const { service, dataDir, binDir, config } = layout
-  const inImage = service.manager === 'docker' || service.manager === 'static-pod'
-  const words = [dataDir, config.path, inImage ? '' : `${binDir}/etcd`, service.manager, subjectOf(service)]
-  const argv = ['sh', '-c', script, 'sources', ...words, ...(serviceManager(service).fenced ?? ['false'])]
+  const { startSources, startArguments = '', programsInImage, fenced = ['false'] } = serviceManager(service)
+  const argv = [...startSources, dataDir, config.path, programsInImage ? '' : `${binDir}/etcd`, ...fenced]
   const exited = await host.exec({ reads: true, prints: 'data', argv, privileged: true })
   if (exited.code !== 0)
     throw new ActionError(`The service of etcd on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  return startSourcesIn(exited.stdout, service)
+  return startSourcesIn(exited.stdout, startArguments)
 }
 
-function subjectOf(service: Service): string {
-  switch (service.manager) {
-    case 'systemd':
-      return service.unit
-    case 'docker':
-      return service.container
-    case 'supervise':
-      return `${service.directory}/run`
-    case 'script':
-      return service.start[0] ?? ''
-    case 'static-pod':
-      return service.manifest
-  }
-}
-
-function startSourcesIn(output: string, service: Service): StartSources {
+function startSourcesIn(output: string, startArguments: string): StartSources {
   const parts = output
     .split('\n\u001E')
     .slice(1)
@@ -86,13 +69,12 @@ function startSourcesIn(output: string, service: Service): StartSources {
   const [user] = all('user')
   const [outside] = all('outside')
   const settings = processSettings(all('process')[0]?.text ?? '')
-  const command = service.manager === 'script' ? service.start.slice(1).join(' ') : ''
   const properties = (all('properties')[0]?.text ?? '').matchAll(/^(\w+)=(.*)$/gm)
   return {
     texts: [
       ...parts.flatMap(({ kind, ...part }) => (isSourceKind(kind) ? [{ kind, ...part }] : [])),
-      ...(command
-        ? [{ kind: 'script', where: 'service.start of the inventory', text: command } as const]
+      ...(startArguments
+        ? [{ kind: 'script', where: 'service.start of the inventory', text: startArguments } as const]
         : []),
     ],
     unit: new Map([...properties].map(([, name = '', value = '']) => [name, value])),
@@ -117,5 +99,3 @@ const isSourceKind = (kind: string): kind is SourceText['kind'] =>
   /^(unit|variables|script|words)$/.test(kind)
 
 const versionIn = (text: string): string => /^etcd Version: (\S+)/m.exec(text)?.[1] ?? ''
-
-const script = shellScript('etcd/managers/sources-functions.sh')

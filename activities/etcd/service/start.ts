@@ -8,7 +8,8 @@ import { forgetJob } from '../../host/ssh/forget-job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager, readServiceState } from '../managers/manager.ts'
 import { withRecentLog } from '../managers/recent-log.ts'
-import { lookScript, lookWords, startedIn, untouched } from './started-etcd.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { lookWords, startedIn, untouched } from './started-etcd.ts'
 import { correctData, judgeStarted } from './judge-started.ts'
 
 /** The output field for the result of `startEtcd`. */
@@ -31,8 +32,10 @@ export interface Start {
   readonly hasData: boolean
 }
 
-/** A job with a stdin has it in a file, whose time tells `lookScript` when the start began. */
+/** A job with a stdin has it in a file, whose time tells start.sh when the start began. */
 const BEGINNING = '\n'
+
+const startScript = shellScript('etcd/service/start.sh')
 
 /**
  * Starts etcd through its service manager. Then checks on the host that it uses the right data directory, is the
@@ -42,7 +45,7 @@ const BEGINNING = '\n'
 export async function startEtcd(context: ActionContext, start: Start): Promise<boolean> {
   const { host, layout, part, first, memberId, hasData } = start
   const service = serviceManager(layout.service)
-  const startAndLook = ['sh', '-c', lookScript, 'start', ...lookWords(layout), ...service.start]
+  const startAndLook = ['sh', '-c', startScript, 'start', ...lookWords(layout), ...service.start]
   const argv = first ? ['sh', '-c', first.script, 'start', ...first.words, ...startAndLook] : startAndLook
   const key = jobKey(context, part)
   const { signal } = context

@@ -8,7 +8,7 @@ import type { Identity } from '../host/wal-head.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { serviceManager } from '../managers/manager.ts'
-import { stopScript } from '../managers/scripts.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export interface Where {
   readonly cluster: string
@@ -54,3 +54,5 @@ export function stopCommand(
   const words = [...note, address, String(clientPort), String(peerPort), ...serviceManager(service).stop]
   return ['sh', '-c', stopScript, 'stop', ...words]
 }
+
+const stopScript = shellScript('etcd/service/stop.sh')

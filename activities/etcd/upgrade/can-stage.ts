@@ -5,6 +5,7 @@ import { type Answer, no, unlessProblems } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
+import { podManifestOf } from '../managers/static-pod.ts'
 import { readImage, findPresentImage } from './pod-image.ts'
 import {
   readLocalPrograms,
@@ -31,7 +32,7 @@ export interface Staging {
 }
 
 export const isPod = (cluster: Cluster, host: string): boolean =>
-  layoutOn(cluster, host).service.manager === 'static-pod'
+  podManifestOf(layoutOn(cluster, host).service) !== undefined
 
 export async function findProgramSource(
   { binaries }: Cluster,

@@ -6,6 +6,7 @@ import { attempt, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { minorOf } from '../client/versions.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { canStage, isPod, findProgramSource } from './can-stage.ts'
 import { readEtcdProgram } from './programs.ts'
 import { membersSharing } from './shared-programs.ts'
@@ -105,7 +106,7 @@ async function canGet(
   host: string,
   version: string,
 ): Promise<Answer> {
-  if (layoutOn(cluster, host).service.manager === 'docker')
+  if (serviceManager(layoutOn(cluster, host).service).hasFixedImage)
     return no(`The container on ${host} has its own image.`)
   const [sharing] = membersSharing(context.inventory, cluster, host)
   if (sharing !== undefined) return no(`${sharing} uses the same programs.`)

@@ -7,6 +7,7 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { imageIn } from '../config/pod-edit.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
+import { podManifestOf } from '../managers/static-pod.ts'
 import { listImages } from './image.ts'
 import { imageOfVersion, versionOfImage, whyNoVersion } from './image-name.ts'
 
@@ -65,7 +66,7 @@ async function lookAt(context: ActionContext, cluster: Cluster, name: string) {
 async function imageOfMembers(context: ActionContext, cluster: Cluster): Promise<string | undefined> {
   const looks = await waitForAll(
     Object.values(cluster.members)
-      .filter((host) => layoutOn(cluster, host).service.manager === 'static-pod')
+      .filter((host) => podManifestOf(layoutOn(cluster, host).service) !== undefined)
       .map((host) => attempt(() => lookAt(context, cluster, host))),
   )
   return looks.flatMap((look) => ('value' in look ? (look.value.image ?? []) : []))[0]

@@ -4,6 +4,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { findPresentImage } from './pod-image.ts'
 import { stageOn } from './stage.ts'
 
@@ -35,7 +36,7 @@ export function withEtcdBinaries(
 function clusterNeeding({ clusters }: Inventory, { host, argv }: CommandSent): Cluster | undefined {
   return Object.values(clusters).find(({ etcd }) => {
     const layout = Object.hasOwn(etcd, host) ? etcd[host] : undefined
-    if (layout?.service.manager !== 'static-pod') return false
+    if (layout === undefined || !serviceManager(layout.service).needsProgramsBrought) return false
     return argv.some((word) => word === layout.binDir || word.startsWith(`${layout.binDir}/`))
   })
 }

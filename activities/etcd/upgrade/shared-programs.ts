@@ -1,5 +1,6 @@
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { serviceManager } from '../managers/manager.ts'
 
 /** Returns the other members of all clusters that start from the binDir of a host, as "NAME of CLUSTER". Pure. */
 export function membersSharing({ clusters }: Inventory, own: Cluster, host: string): readonly string[] {
@@ -8,7 +9,7 @@ export function membersSharing({ clusters }: Inventory, own: Cluster, host: stri
     Object.entries(members)
       .filter(([, on]) => name !== own.name || on !== host)
       .filter(([, on]) => etcd[on]?.address === address && etcd[on].binDir === binDir)
-      .filter(([, on]) => etcd[on]?.service.manager !== 'static-pod')
+      .filter(([, on]) => etcd[on] && !serviceManager(etcd[on].service).needsProgramsBrought)
       .map(([member]) => `${member} of ${name}`),
   )
 }

@@ -13,6 +13,7 @@ import { readEtcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
 import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { podManifestOf } from '../managers/static-pod.ts'
 
 const input = {
   cluster: z.string().describe('The cluster'),
@@ -125,7 +126,7 @@ export const binaryRestore = defineAction({
     const layout = layoutOn(clusterNamed(context.inventory, name), host)
     const { binDir } = layout
     const remote = context.host(host)
-    if (layout.service.manager === 'static-pod')
+    if (podManifestOf(layout.service) !== undefined)
       return { version: await restoreImage(context, { host, layout }) }
     const argv = ['sh', '-c', restoreScript, 'restore', binDir, context.run.key]
     await remote.job(jobKey(context), { argv }, { signal: context.signal })

@@ -1,11 +1,17 @@
 #!/bin/sh
-# Overwrites the project label of the placeholders. An image that docker compose built would pass on its label, and
+# Sets the fence, which ../docker.ts describes. A running etcd continues.
+# Arguments: CONTAINER.
+#
+# The placeholders get an empty project label. An image that docker compose built would pass on its label, and
 # `docker compose down` would then remove them.
+
+name=$1
+. ./functions.sh
 
 docker update --restart=no "$(actual)" >/dev/null || exit 1
 is_fenced || docker rename "$name" "$fenced" || exit 1
 has "$fenced" || exit 0
-. ./blocks.sh
+find_blocks
 if [ -d "$(dirname "$hostname")" ] && [ ! -d "$hostname" ]; then rm -f "$hostname" && mkdir "$hostname" || exit 1; fi
 [ -n "$(field "$fenced" '{{index .Config.Labels "com.docker.compose.project"}}')" ] || exit 0
 for keeper in "$name" "$next"; do

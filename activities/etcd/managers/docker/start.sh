@@ -1,4 +1,9 @@
 #!/bin/sh
+# Starts etcd and waits until it runs steadily. A failure prints its reason on stderr.
+# Arguments: CONTAINER.
+
+name=$1
+. ./functions.sh
 
 ! is_fenced || fail "etcd is fenced on this host: its container was renamed to $fenced"
 before=0

@@ -1,5 +1,12 @@
 #!/bin/sh
-# Checks a restarted container twice, because one that keeps crashing also counts as running between two restarts.
+# Prints the state of the container.
+# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Arguments: CONTAINER.
+#
+# A restarted container is checked twice, because one that keeps crashing also counts as running between two restarts.
+
+name=$1
+. ./functions.sh
 
 state=$(docker inspect --type container --format '{{.State.Status}}' "$(actual)") || exit 1
 echo "$state"

@@ -1,4 +1,7 @@
 #!/bin/sh
+# Puts the manifest back and waits until etcd runs steadily. A failure prints its reason on stderr.
+# Arguments: MANIFEST.
+#
 # systemd starts a kubelet that has ended again after ten seconds.
 # Source: kubernetes/release, `RestartSec` in cmd/krel/templates/latest/kubelet/kubelet.service.
 #
@@ -6,9 +9,14 @@
 # kubeadm that API server needs this very etcd, and answers only when the request times out after 34 s, or several times
 # that. Without an API server the kubelet starts the pod at once.
 #
-# A kubelet that has not reached an API server since its own start never ends the former pod, and does not start the changed
+# A kubelet that has not reached an API server since its own start never ends the former pod, and does not start the
+# changed
 # one before that. It is so after a reboot without a quorum. A new kubelet knows only the changed pod.
-# Source: kubernetes, pkg/kubelet/kubelet.go, `tryReconcileMirrorPods`, and pkg/kubelet/pod_workers.go, `allowStaticPodStart`.
+# Source: kubernetes, pkg/kubelet/kubelet.go, `tryReconcileMirrorPods`, and pkg/kubelet/pod_workers.go,
+# `allowStaticPodStart`.
+
+manifest=$1
+. ./functions.sh
 
 # Ends an API server that has no other etcd than this one. The kubelet starts it again.
 end_api_server() {
@@ -28,7 +36,7 @@ if [ ! -f "$manifest" ]; then
   half=$folder/.quorate-$(basename "$manifest")
   rm -f "$next.replaces" && cp -p "$next" "$half" && mv -f "$half" "$manifest" && rm -f "$next" || exit 1
 fi
-before= steady=0 waited=0
+before='' steady=0 waited=0
 while [ "$steady" -lt 6 ]; do
   [ "$waited" -lt 700 ] || fail "the kubelet has not started etcd within 140 s. See its log: journalctl --unit kubelet"
   nap

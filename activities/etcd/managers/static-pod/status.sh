@@ -1,5 +1,11 @@
 #!/bin/sh
-# Looks twice at a process that has just begun, because the kubelet restarts an etcd that crashes.
+# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Arguments: MANIFEST.
+#
+# A new process is checked twice, because the kubelet restarts an etcd that crashes.
+
+manifest=$1
+. ./functions.sh
 
 pid=$(running)
 if [ ! -f "$manifest" ] && [ -z "$(copies)" ]; then

@@ -1,10 +1,15 @@
 #!/bin/sh
+# Functions for a service directory of daemontools. They read `dir`. The file adds the places of daemontools to PATH.
+#
+#   fail TEXT    prints the text on stderr and exits with 91
+#   state        prints svstat's line without the directory: "up (pid 12) 3 seconds", "down 2 seconds, normally up"
+#   pid          prints the ID of the process, if one runs
+#   fenced       the `run` script is not executable
+#   down         stops etcd and waits up to 60 s for its end; sets `waited`
 
 PATH=$PATH:/usr/local/bin:/command
-dir=$1
 fail() { echo "$1" >&2; exit 91; }
-# Prints the output of svstat without the directory: "up (pid 12) 3 seconds", "down 2 seconds, normally up".
-state() { svstat "$dir" | sed 's/^[^:]*: //'; }
+state() { svstat "${dir:?}" | sed 's/^[^:]*: //'; }
 pid() { state | sed -n 's/^up (pid \([0-9]*\)).*/\1/p'; }
 fenced() { [ ! -x "$dir/run" ]; }
 down() {

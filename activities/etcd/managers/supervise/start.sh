@@ -1,4 +1,9 @@
 #!/bin/sh
+# Starts etcd and waits until it runs steadily. A failure prints its reason on stderr.
+# Arguments: SERVICE-DIRECTORY.
+
+dir=$1
+. ./functions.sh
 
 [ -e "$dir/run" ] || fail "there is no service directory $dir with a run script"
 ! fenced || fail "etcd is fenced on this host: $dir/run is not executable"

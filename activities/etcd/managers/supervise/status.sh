@@ -1,5 +1,12 @@
 #!/bin/sh
-# Checks twice within the first seconds, because an etcd that keeps crashing also counts as up then.
+# Prints the state of the service.
+# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Arguments: SERVICE-DIRECTORY.
+#
+# A new process is checked twice, because an etcd that keeps crashing also counts as up in its first seconds.
+
+dir=$1
+. ./functions.sh
 
 now=$(state)
 echo "$now"

@@ -1,4 +1,9 @@
 #!/bin/sh
+# Sets the fence and disables the unit. A running etcd continues.
+# Arguments: UNIT.
+
+unit=$1
+. ./functions.sh
 
 look
 [ "$load" != not-found ] || missing

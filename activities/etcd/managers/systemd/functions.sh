@@ -1,11 +1,18 @@
 #!/bin/sh
+# Functions for a systemd unit. They read `unit`. The file sets `fence` to the drop-in, and `dir` to its directory.
+#
+#   fail TEXT      prints the text on stderr and exits with 91
+#   look           sets `load`, `active`, `sub`, `restarts`, `job`, `result`, `file`, `type` and `dropins` from the unit
+#   missing        fails because there is no such unit
+#   fenced         the fence exists, or the unit is masked; calls `look`
+#   reads_fence    systemd has loaded the fence; calls `look`
+# shellcheck disable=SC2034 # The including scripts read the variables.
 
-unit=$1
-dir=/etc/systemd/system/$unit.d
+dir=/etc/systemd/system/${unit:?}.d
 fence=$dir/90-quorate-fence.conf
 fail() { echo "$1" >&2; exit 91; }
 look() {
-  load= active= sub= restarts=0 job= result= file= type= dropins=
+  load='' active='' sub='' restarts=0 job='' result='' file='' type='' dropins=''
   seen=$(systemctl show --property=LoadState,ActiveState,SubState,NRestarts,Job,Result,UnitFileState,Type,DropInPaths "$unit") || exit 1
   while IFS='=' read -r name value; do
     case $name in

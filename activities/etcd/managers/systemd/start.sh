@@ -1,8 +1,14 @@
 #!/bin/sh
+# Starts etcd and waits until it runs steadily. A failure prints its reason on stderr.
+# Arguments: UNIT.
+#
 # With `Type=notify`, systemd knows when etcd serves. Until then the unit is `activating`, which may take long while
 # peers are missing. After 20 s in that state the start counts as successful, and gates check the member's health. With
 # other types, etcd must run for a while.
 # Source: etcd 3.4 to 3.7, `startEtcdOrProxyV2` and `notifySystemd` in etcdmain.
+
+unit=$1
+. ./functions.sh
 
 ! fenced || fail "etcd is fenced on this host ($fence, or masked)"
 [ "$load" != not-found ] || missing
@@ -26,7 +32,7 @@ while :; do
     activating/*) steady=0 ;;
     *) case $job in '' | 0) fail "etcd does not run after the start: $active ($sub), $result" ;; esac ;;
   esac
-  [ "$steady" -lt "$enough" ] && [ "$waited" -lt 100 ] || break
+  if [ "$steady" -ge "$enough" ] || [ "$waited" -ge 100 ]; then break; fi
   sleep 0.2 2>/dev/null || sleep 1
   waited=$((waited + 1))
 done

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Exits with 0 if etcd is fenced, else with 3.
+# Arguments: CONTAINER.
+
+name=$1
+. ./functions.sh
+
+is_fenced && exit 0; exit 3

@@ -1,0 +1,9 @@
+#!/bin/sh
+# Prints the USER:GROUP that owns the data of etcd, or nothing if that is unknown.
+# Arguments: DATA-DIRECTORY.
+
+data=$1
+. ./owner-functions.sh
+
+found "$(of_data)"
+found_own_user

@@ -1,0 +1,26 @@
+import type { ScriptService } from '../../../dsl/inventory/inventory.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { logInFile, ownerOfData, sh } from './commands.ts'
+import type { ServiceManager } from './service-manager.ts'
+
+/** Runs etcd with the commands in the inventory. A start fails if etcd does not run one second later. */
+export function script({ start, stop, status, enable, disable, log }: ScriptService): ServiceManager {
+  const [program = '', ...words] = start
+  return {
+    start: sh(scripts.start, 'start', String(start.length), ...start, ...status),
+    stop,
+    status,
+    enable,
+    disable,
+    statusText: status.join(' '),
+    ...(log !== undefined && { log: logInFile(log) }),
+    owner: ownerOfData,
+    startSources: sh(scripts.sources, 'sources', program),
+    startArguments: words.join(' '),
+  }
+}
+
+const scripts = {
+  start: shellScript('etcd/managers/script/start.sh'),
+  sources: shellScript('etcd/managers/script/sources.sh'),
+}

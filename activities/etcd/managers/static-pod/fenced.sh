@@ -1,0 +1,8 @@
+#!/bin/sh
+# Exits with 0 if etcd is fenced, else with 3.
+# Arguments: MANIFEST.
+
+manifest=$1
+. ./functions.sh
+
+[ -d "$manifest" ] && [ -z "$(copies)" ] && exit 0; exit 3

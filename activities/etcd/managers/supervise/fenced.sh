@@ -1,0 +1,8 @@
+#!/bin/sh
+# Exits with 0 if etcd is fenced, else with 3.
+# Arguments: SERVICE-DIRECTORY.
+
+dir=$1
+. ./functions.sh
+
+if fenced; then exit 0; else exit 3; fi

@@ -1,0 +1,35 @@
+#!/bin/sh
+# Prints what systemd would start, and what runs now. ../sources-functions.sh describes the output.
+# Arguments: UNIT, DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", the command that succeeds if etcd is fenced.
+#
+# Source: systemd.exec(5), "Environment Variables in Spawned Processes", for the order of the variables.
+
+unit=$1 data=$2 config=$3 program=$4; shift 4
+. ../sources-functions.sh
+
+report_fence "$@"
+seen=$(systemctl show --property=LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
+part properties ''; printf '%s\n' "$seen"
+part words 'the environment of systemd (systemctl show-environment)'
+systemctl show-environment | sed -n 's/^ETCD_/+ETCD_/p'
+part unit "$unit"; systemctl cat "$unit" 2>/dev/null
+printf '%s\n' "$seen" | sed -n 's/^EnvironmentFiles=\(.*\) (ignore_errors=\([a-z]*\))$/\2 \1/p' |
+  while read -r optional pattern; do
+    # shellcheck disable=SC2086 # The pattern may have wildcards.
+    for file in $(IFS=; printf '%s\n' $pattern | tr ' ' '?'); do
+      if [ -e "$file" ]; then part variables "$file"; head -c 65536 "$file" || exit 1
+      else part variables "$file"; [ "$optional" = yes ] || part missing "$file"; fi
+    done
+  done || exit 1
+first=$(printf '%s\n' "$seen" | sed -n 's/^ExecStart={ path=\([^;]*\) ;.*/\1/p' | head -n 1)
+case $seen in *'RootDirectory=/'* | *'RootImage=/'*) program= ;; *) report_start "$first" ;; esac
+case $program/$first in ?*//*/etcd) program=$first ;; esac
+# The unit may name another program by now, so the command line of the process does not count.
+if report_process; then
+  group=$(systemctl show --property=ControlGroup "$unit")
+  in_unit=$(grep -cF ":${group#*=}" "$process/cgroup" 2>/dev/null)
+  [ ! -e "$process/exe" ] || { [ -n "${group#*=}" ] && [ "$in_unit" != 0 ]; } || part outside "${process##*/}"
+  report_other_version
+fi
+report_program
+exit 0

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Runs a command without stdin and, if that succeeds, a second command.
+# Arguments: COUNT of words in the first command, both commands.
+
+count=$1; shift
+. ../managers/two-commands.sh
+
+first "$count" "$@" </dev/null && second "$count" "$@"

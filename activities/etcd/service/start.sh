@@ -1,0 +1,74 @@
+#!/bin/sh
+# Starts etcd and then searches for its process. A failed start command gives its exit code.
+# Arguments: DATA-DIRECTORY, LOG-DIRECTORY, CLIENT-PORT and PEER-PORT in hex, the start command.
+# stdin is a file whose time tells when the start began.
+# Prints one line for each process, or nothing if the host does not show processes. started-etcd.ts parses the lines,
+# and has the words of `opened` as `untouched`.
+#
+# etcd opens its ports first, then its database, then its log. Files are compared by device and inode, because their
+# paths differ in a container.
+# Source: etcd 3.4 to 3.7, `StartEtcd` in embed/etcd.go and `bootstrap` in etcdserver.
+
+data=$1 log=$2 client=$3 peer=$4; shift 4
+
+# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt.
+opened() { [ "$data" -nt /dev/stdin ] || echo "(etcd has not opened $data)"; }
+"$@" || { code=$?; opened >&2; exit "$code"; }
+[ -d /proc/self/fd ] || exit 0
+# shellcheck disable=SC2086 # The fields become arguments.
+began() { read -r stat <"/proc/$1/stat" || return; set -- ${stat##*) }; echo "${20}"; }
+# shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+has() { for fd in "$1"/fd/*; do [ "$fd" -ef "$2" ] && return; done; return 1; }
+# shellcheck disable=SC2012 # ls prints the targets of all links at once.
+files() { ls -l "$1/fd" 2>/dev/null | sed -n "s|.* -> $2|\1|p" | head -n "$3"; }
+# Prints the listeners of the process $1, and those of others on ports like $2.
+listeners() {
+  files "$1" 'socket:\[\([0-9]*\)\]' 9999 | awk -v ports="$2" \
+    'NR == FNR { own[$1]; next } $4 == "0A" && ($10 in own || $2 ~ ports) { printf "%s ", $2 }' \
+    - "$1/net/tcp" "$1/net/tcp6" 2>/dev/null
+}
+tell() {
+  fresh=no; [ "$(began "${1#/proc/}")" -ge "$(began $$)" ] 2>/dev/null && fresh=yes
+  net=host
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+  [ "$1/ns/net" -ef /proc/self/ns/net ] || net=own
+  printf 'quorate-etcd\t%s\t%s\t%s\t%s\t%s\t%s\n' "$fresh" "$net" "$2" "$3" "$4" "$5"
+}
+look() {
+  own='' others=''
+  newest=; for segment in "$log"/*.wal; do newest=$segment; done
+  for process in /proc/[0-9]*; do
+    { read -r name <"$process/comm"; } 2>/dev/null || continue
+    case $name in etcd | etcd[!a-z]*) ;; *) continue ;; esac
+    if has "$process" "$data/member/snap/db"; then own=$process; return; fi
+    others="$others $process"
+  done
+}
+tell_own() {
+  if has "$own" "$newest"; then
+    head=$(dd if="$newest" bs=1024 count=1 2>/dev/null | od -An -v -tx1 | tr -d ' \n')
+    tell "$own" '' '' "$(listeners "$own" ":($client|$peer)$")" "$head"
+  else
+    elsewhere=$(files "$own" '\(.*\.wal\)' 1)
+    [ -n "$elsewhere" ] || [ "$waited" -ge 25 ] || return
+    tell "$own" '' "${elsewhere:--}" "$(listeners "$own" ":($client|$peer)$")" ''
+  fi
+  exit 0
+}
+tell_others() {
+  for process in $others; do
+    database=$(files "$process" '\(.*/member/snap/db\)' 1)
+    ports=$(listeners "$process" '^$')
+    [ -n "$database" ] || continue
+    case $ports in *:"$client "* | *:"$peer "*) tell "$process" "$database" - "$ports" ''; told=yes ;; esac
+  done
+}
+waited=0 told=
+while [ "$waited" -le 25 ] && [ -z "$told" ]; do
+  look
+  if [ -n "$own" ]; then tell_own; else tell_others; fi
+  waited=$((waited + 1))
+  sleep 0.2 2>/dev/null || sleep 1
+done
+[ -n "$told" ] || opened
+exit 0
