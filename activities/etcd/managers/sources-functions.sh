@@ -1,0 +1,56 @@
+#!/bin/sh
+# Functions for the `sources.sh` of a service manager. They read `data`, `config` and `program`, and may change
+# `program`. The output consists of parts, which service/start-sources.ts parses.
+#
+#   part KIND WHERE         begins a part; the text of the part follows
+#   is_script FILE          the file begins with `#!`
+#   report_start PROGRAM    reports a program of the start that cannot run, and the text of a script
+#   report_fence COMMAND…   reports the fence if the command succeeds
+#   report_process          reports the running etcd and sets `process`; succeeds if its program is on the host
+#   report_other_version    reports the version of the process if it does not run `program`
+#   report_program          reports the version of `program`
+#   report_etcd             does the last three, and trusts the next start to call the same program as the process
+#
+# No script is run with `--version`, because a wrapper may ignore its arguments.
+
+. ../config/etcd-process.sh
+part() { printf '\n\036%s %s\n' "$1" "$2"; }
+is_script() { [ "$(dd if="$1" bs=2 count=1 2>/dev/null | tr -d '\000')" = '#!' ]; }
+report_start() {
+  case $1 in /*) ;; *) return 0 ;; esac
+  [ -x "$1" ] || part unrunnable "$1"
+  if is_script "$1"; then part script "$1"; head -c 65536 "$1"; fi
+}
+report_fence() { ! "$@" >/dev/null 2>&1 || part fenced ''; }
+report_process() {
+  find_etcd "${data?}" || return 1
+  part process ''; print_settings
+  part user "$(awk '$1 == "Uid:" { u = $3 } $1 == "Gid:" { g = $3 }
+    $1 == "Groups:" { for (i = 2; i <= NF; i++) all = all "," $i }
+    END { print "--reuid=" u, "--regid=" g, "--groups=" g all }' "$process/status")"
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt.
+  [ ! "${config?}" -nt "$process" ] || part older ''
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+  [ -n "$program" ] && [ "$process/root" -ef / ] && return 0
+  part container ''; program=
+  return 1
+}
+report_other_version() {
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+  [ "$process/exe" -ef "$program" ] || { part version ''; "$process/exe" --version 2>/dev/null </dev/null; }
+}
+report_program() {
+  if [ -x "$program" ] && ! is_script "$program"; then part program "$program"; "$program" --version 2>/dev/null </dev/null; fi
+}
+report_etcd() {
+  if report_process; then
+    called=$(tr '\0' '\n' <"$process/cmdline" | head -n 1)
+    case $called in
+      /* | *//*)
+        if [ -x "$called" ]; then program=$called
+        elif [ "$called" = "$program" ] || [ ! -x "$program" ]; then part unrunnable "$called"; fi ;;
+    esac
+    report_other_version
+  fi
+  report_program
+}
