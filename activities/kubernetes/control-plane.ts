@@ -1,12 +1,12 @@
-import { dirname, join } from 'node:path/posix'
+import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { type Answer, unknown, unlessProblems } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
-import { manifestFunctions } from '../etcd/config/manifest-place.ts'
-import { podEnd } from '../etcd/managers/pod-end.ts'
+import { shellScript } from '../common/shell-script.ts'
+import { componentArgv } from './component-argv.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { podManifestOf } from '../etcd/managers/static-pod.ts'
 
@@ -51,8 +51,8 @@ export function folderOn({ cluster, host }: OnHost, { inventory }: Pick<ActionCo
 }
 
 /**
- * Runs a script of `inFolder` that only reads, and prints a line for each obstacle, such as "the kubelet does not run". Answers
- * yes if there is none.
+ * Runs a short script after component-functions.sh. The script only reads, and prints a line for each obstacle, such as
+ * "the kubelet does not run". Answers yes if there is none.
  */
 export async function isManageable(
   asked: OnHost,
@@ -60,7 +60,7 @@ export async function isManageable(
   script: string,
   words: readonly string[] = [],
 ): Promise<Answer> {
-  const argv = inFolder(folderOn(asked, context), script, words)
+  const argv = componentArgv(folderOn(asked, context), `${componentFunctions}${script}`, words)
   const exited = await context.host(asked.host).exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)
     return unknown(`The control plane on ${asked.host} could not be looked at: ${whyFailed(exited)}.`)
@@ -68,24 +68,4 @@ export async function isManageable(
   return unlessProblems([...lines].map((line) => `On ${asked.host}, ${line}.`))
 }
 
-/** Returns a command that runs a script with `componentFunctions`. `words` are the arguments that the script sees. */
-export function inFolder(folder: string, script: string, words: readonly string[] = []): readonly string[] {
-  const text = `${componentFunctions}${script}`
-  return ['sh', '-c', text, 'control-plane', join(folder, 'kube-apiserver.yaml'), ...words]
-}
-
-/**
- * Shell functions for the manifests of a control plane. One that was taken away lies in `$store`, under its own name, as
- * the manifest of a stopped etcd does. `$component` is the program that `running` looks for.
- */
-const componentFunctions = `${manifestFunctions}${podEnd}${String.raw`
-shift
-running() { named "$component"; }
-# Prints the files in a directory that start a program. Arguments: program, directory.
-starting() {
-  for file in "$2"/*; do
-    [ -f "$file" ] && grep -qE "^[[:space:]]*(-|command:[[:space:]]*\[)[[:space:]]*[\"']?(/[^\"' ]*/)?$1[\"']?([[:space:],]|\$)" "$file" && echo "$file"
-  done
-  true
-}
-`}`
+const componentFunctions = shellScript('kubernetes/component-functions.sh')

@@ -8,8 +8,9 @@ import { layoutOn } from '../etcd/client/look-up.ts'
 import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
 import { podCanStart, podManifestOf } from '../etcd/managers/static-pod.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
-import { apiRequest } from './api-request.ts'
-import { components, inFolder, manifestFolders } from './control-plane.ts'
+import { shellScript } from '../common/shell-script.ts'
+import { componentArgv } from './component-argv.ts'
+import { components, manifestFolders } from './control-plane.ts'
 import { blankHost, controlPlane, judgeControlPlane, type HostOfControlPlane } from './judge.ts'
 
 export const kubernetesInspect = defineAction({
@@ -49,7 +50,7 @@ async function canRestorePod(context: ActionContext, cluster: Cluster, host: str
 
 async function lookAt(context: ActionContext, host: string, folder: string): Promise<HostOfControlPlane> {
   const blank = blankHost(host)
-  const argv = inFolder(folder, lookScript, components)
+  const argv = componentArgv(folder, lookScript, components)
   const answer = await attempt(async () => {
     const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
     if (exited.code !== 0)
@@ -79,19 +80,4 @@ async function lookAt(context: ActionContext, host: string, folder: string): Pro
   }
 }
 
-/** Arguments: the components. */
-const lookScript = `${apiRequest}${String.raw`
-for component in "$@"; do
-  pid=$(running)
-  if [ -n "$(starting "$component" "$folder")" ]; then
-    if [ -n "$pid" ]; then echo "$component runs"; else echo "$component waits"; fi
-  elif [ -n "$(starting "$component" "$store")" ]; then echo "$component stopped"
-  elif [ -n "$pid" ]; then echo "$component unmanaged"
-  fi
-done
-[ -z "$(named kubelet)" ] || echo 'kubelet runs'
-command -v curl >/dev/null 2>&1 || exit 0
-echo 'curl there'
-[ -n "$(starting kube-apiserver "$folder")" ] || exit 0
-echo "ready $(ask /readyz 2>&1 | tr '\n' ' ' | cut -c 1-300 | sed 's/ *$//')"
-`}`
+const lookScript = shellScript('kubernetes/inspect.sh')

@@ -3,7 +3,6 @@
 #
 # etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
 # has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
-# `runThrowaway` provides the functions for a throw-away etcd, and $mark.
 #
 # Arguments: DATA TEXT COMMAND…
 #   DATA      the member's data directory; etcd runs as its owner

@@ -1,3 +1,0 @@
-import { shellScript } from '../common/shell-script.ts'
-
-export const apiRequest = shellScript('kubernetes/api-request.sh')
