@@ -23,7 +23,11 @@ export function checkHost(cluster: Cluster, host: string): void {
   onHost(cluster, Object.fromEntries(hosts.map((name) => [name, name])), host)
 }
 
-export function onHost<Value>({ name }: Cluster, hosts: Readonly<Record<string, Value>>, host: string): Value {
+export function onHost<Value>(
+  { name }: Cluster,
+  hosts: Readonly<Record<string, Value>>,
+  host: string,
+): Value {
   return named(
     hosts,
     host,

@@ -75,10 +75,12 @@ export function refusalsReachedFrom(start: Binding): readonly RefusalSite[] {
 }
 
 const refusalsInScript = (text: string) =>
-  [...text.matchAll(/(?:^|[\n;|&{()]|then|else)\s*refuse ([a-z][a-z0-9-]*) ["'$]/g)].map(([, precondition]) => ({
-    guard: false,
-    precondition,
-  }))
+  [...text.matchAll(/(?:^|[\n;|&{()]|then|else)\s*refuse ([a-z][a-z0-9-]*) ["'$]/g)].map(
+    ([, precondition]) => ({
+      guard: false,
+      precondition,
+    }),
+  )
 
 function refusalsIn(node: Node): readonly Pick<RefusalSite, 'guard' | 'precondition'>[] {
   if (node['type'] === 'TemplateElement' || node['type'] === 'StringLiteral')

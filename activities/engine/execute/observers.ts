@@ -49,4 +49,3 @@ const signalNames = new Map(
 
 /** Returns the name of the signal that ended a command. Its exit code is then 128 + the number of the signal. */
 const signalOf = (code: number): string | undefined => signalNames.get(code - 128)
-

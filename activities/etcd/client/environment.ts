@@ -23,4 +23,3 @@ export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>
     return last && Object.hasOwn(last.hosts, name) ? environment.hosts(last).ownHost(name, last) : undefined
   }
 }
-

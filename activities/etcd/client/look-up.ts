@@ -11,4 +11,3 @@ export function etcdClusterNamed(inventory: Inventory, name: string): Cluster {
 
 /** Returns the settings of etcd on a host of the cluster, spares included. */
 export const layoutOn = (cluster: Cluster, host: string): EtcdLayout => onHost(cluster, cluster.etcd, host)
-

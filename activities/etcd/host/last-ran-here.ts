@@ -23,7 +23,7 @@ export function noteStopWords(host: RemoteHost, place: DataPlace, note: Note): r
 }
 
 /** The shell functions `note_stop` and `log_state`. */
-export const noteStop = shellScript('etcd/host/stop-note-functions.sh')
+const noteStop = shellScript('etcd/host/stop-note-functions.sh')
 
 /** Returns true if the run stopped the member on this host and its data has not changed since. */
 export async function checkLastRanHere(

@@ -20,7 +20,6 @@ throwaway_data=$(mktemp -d "${TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
 throwaway_clean() { rm -rf "$throwaway_data"; }
 chmod 0700 "$throwaway_data"
 unset_settings
-# shellcheck disable=SC2154 # `runThrowaway` sets it.
 said() { grep -q -E "$1" "$mark.log"; }
 blink() { sleep 0.05 2>/dev/null || sleep 1; }
 tries=0

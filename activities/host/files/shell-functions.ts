@@ -2,12 +2,6 @@ import { shellScript } from '../../common/shell-script.ts'
 
 export const digestFunction = shellScript('host/files/digest-function.sh')
 
-export const pythonFunction = shellScript('host/files/python-function.sh')
-
-export const freeFunction = shellScript('host/files/free-function.sh')
-
-export const ownerFunction = shellScript('host/files/owner-function.sh')
-
 /** Replaces the characters that file names and shell patterns should not contain. */
 export function plainName(name: string): string {
   return name.replace(/[^A-Za-z0-9._-]/g, '_')

@@ -16,8 +16,6 @@ import { shellScript } from '../../common/shell-script.ts'
  *     reported                  the failure was reported to the caller: the next call starts try N+1
  */
 
-export const stampFunction = shellScript('host/ssh/stamp-function.sh')
-
 export const findJobFunction = shellScript('host/ssh/find-job-function.sh')
 
 const runner = shellScript('host/ssh/job-runner.sh')
