@@ -84,6 +84,15 @@ export async function listRuns(
   })
 }
 
+/** Like `findRun`. Without `text` and an open run, takes one that has just ended, such as after a quick rollback. */
+export async function findRunToWatch(connection: TemporalConnection, text?: string): Promise<string> {
+  if (text !== undefined) return findRun(connection, text)
+  const runs = await listRuns(connection, { limit: 200 })
+  const justEnded = runs.filter(({ endedMs = 0 }) => Date.now() - endedMs < 60_000)
+  const [last] = justEnded.toSorted((one, other) => (other.endedMs ?? 0) - (one.endedMs ?? 0))
+  return last === undefined || runs.some(({ open }) => open) ? pickRun(undefined, runs) : last.id
+}
+
 /** Finds a run like `pickRun`. Also finds an exact ID that Temporal does not list yet. */
 export async function findRun(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined && (await summarizeRun(connection, text)) !== undefined) return text

@@ -188,7 +188,7 @@ steps:
           message: |
             **${{ inputs.cluster }}** will be restored from `${{ vars.host }}:${{ vars.path }}`, revision ${{ steps.snapshot.revision }}, taken at ${{ vars.takenAt }}.
 
-            ${{ steps.survey.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.survey.because : '' }}
+            ${{ steps.survey.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.survey.because + ' If you restore anyway:' : '' }}
 
             **Later writes will be lost**: ${{ vars.lost }} ${{ inputs.snapshotPath == '' ? steps.survey.rejected.join(' ') : '' }}
 

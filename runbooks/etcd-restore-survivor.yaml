@@ -166,7 +166,7 @@ steps:
           message: |
             **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision ${{ steps.tried.revision }}, ${{ steps.tried.keys }} keys, log up to index ${{ steps.left.byHost[vars.host].index }} of term ${{ steps.left.byHost[vars.host].term }}.
 
-            ${{ steps.left.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.left.because : '' }}
+            ${{ steps.left.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.left.because + ' If you restore anyway:' : '' }}
 
             **Writes that will be lost**: ${{ vars.lost }}
 

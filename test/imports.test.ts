@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
@@ -19,6 +19,13 @@ test('the engine, hosts and custom actions are below all that knows etcd or Kube
   const { activities = [] } = layers
   const first = activities.findIndex((directory) => /^(etcd|kubernetes)/.test(directory))
   expect(activities.slice(first).filter((directory) => !/^(etcd|kubernetes|\.$)/.test(directory))).toEqual([])
+})
+
+test('every exported type has a name of its own', () => {
+  const names = Object.keys(rules)
+    .flatMap((directory) => sourceFiles(join(root, directory)))
+    .flatMap((file) => readFileSync(file, 'utf8').match(/(?<=^export (?:interface|type|class) )\w+/gm) ?? [])
+  expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
 })
 
 test('there are no import cycles', () => {

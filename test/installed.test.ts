@@ -45,16 +45,24 @@ describe('the npm package', () => {
 
   test('contains no tests, sources, images or settings of tools, and is small', () => {
     const needed =
-      /^(package\.json|README\.md|LICENSE|(cli|dist|docs|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
+      /^(package\.json|(README|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
     expect(paths().filter((path) => /\.(ts|png)$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
     expect(packed.size).toBeLessThan(5_000_000)
   })
 
   test('contains the pages of the manual that the README links', () => {
-    const linked = readFileSync(join(root, 'README.md'), 'utf8').match(/(?<=\()docs\/[\w-]+\.md/g)
+    const linked = readFileSync(join(root, 'README.md'), 'utf8').match(/(?<=\()[\w/-]+\.md/g)
     expect(linked).toContain('docs/safety.md')
     expect(linked?.filter((page) => !paths().includes(page))).toEqual([])
+  })
+
+  test('has no path of the machine that built it in the workflows', () => {
+    const [, map = ''] =
+      /sourceMappingURL=.*base64,(.*)/.exec(readFileSync(join(root, 'dist/workflow-bundle.js'), 'utf8')) ?? []
+    const { sources } = JSON.parse(Buffer.from(map, 'base64').toString()) as { sources: string[] }
+    expect(sources).toContain('./workflows/run/turns.ts')
+    expect(sources.filter((source) => source.includes(root))).toEqual([])
   })
 
   test('contains all pages that messages name', () => {
@@ -122,7 +130,7 @@ describe('the unpacked package', () => {
   test('uses its bundle of workflows, even if the file has an old date', async () => {
     const bundle = at('quorate/dist/workflow-bundle.js')
     utimesSync(bundle, 1000, 1000)
-    const code = `console.log(await (await import('${at('quorate/dist/worker/workflow-bundle.js')}')).workflowBundle())`
+    const code = `console.log(await (await import('${at('quorate/dist/worker/workflow-bundle.js')}')).loadWorkflowBundle())`
     const { stdout } = await run(process.execPath, ['--input-type=module', '-e', code], folder)
     expect(stdout.trim()).toBe(bundle)
     expect(statSync(bundle).mtimeMs).toBe(1_000_000)

@@ -4,7 +4,9 @@ const { default: Sequencer } = require('@jest/test-sequencer')
 const longest = [
   'test/chat/',
   'test/hosts/',
+  'test/process/ui.',
   'test/odd/sample.',
+  'test/process/report.',
   'test/process/cuts.',
   'cli/demo.',
   'test/process/worker-crash.',

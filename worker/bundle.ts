@@ -6,6 +6,7 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker'
 import { bundleFile } from './workflow-bundle.ts'
 
 const file = bundleFile()
+const root = dirname(dirname(file))
 const workflows = join(dirname(file), 'workflows', 'index.js')
 const interceptors = join(dirname(file), 'workflows', 'decisions', 'sender.js')
 const { code } = await bundleWorkflowCode({
@@ -13,6 +14,16 @@ const { code } = await bundleWorkflowCode({
   workflowInterceptorModules: [interceptors],
   // All runs share these modules, because they keep nothing of a run. Loading them takes 20 ms and 0.6 MB.
   preloadModules: [workflows, interceptors],
+  // The tab "Call Stack" of the Temporal UI shows these names. By default they are paths on this machine.
+  webpackConfigHook: (config) => ({
+    ...config,
+    context: root,
+    output: {
+      ...config.output,
+      devtoolModuleFilenameTemplate: ({ resourcePath }: { resourcePath: string }) =>
+        resourcePath.replace(root, '.'),
+    },
+  }),
   logger: new DefaultLogger('ERROR'),
 })
 const draft = `${file}.${process.pid}`

@@ -33,13 +33,40 @@ beforeAll(async () => {
     await seal(store, run, key)
   }
   const ui = { base: 'http://localhost:8233', namespace: 'default' }
-  site = await serveSite({ store, port: 0, ui, names: ['record.example'], log: (line) => logged.push(line) })
+  site = await serveSite({
+    store: counting(store),
+    port: 0,
+    ui,
+    names: ['record.example'],
+    log: (line) => logged.push(line),
+  })
 }, 60_000)
 afterAll(async () => {
   await site?.close()
   await store?.close()
   rmSync(directory, { recursive: true, force: true })
 })
+
+/** The calls to the store, and the runs that it has listed. */
+const work = { calls: 0, rows: 0 }
+
+const counting = (archive: Archive): Archive =>
+  new Proxy(archive, {
+    get(target, name: keyof Archive) {
+      const value: unknown = target[name]
+      if (typeof value !== 'function') return value
+      return (...given: unknown[]) => {
+        work.calls++
+        const result = value.apply(target, given)
+        if (name === 'runs')
+          result.then(
+            ({ runs }: { runs: unknown[] }) => (work.rows += runs.length),
+            () => undefined,
+          )
+        return result
+      }
+    },
+  })
 
 /** Adds runs with two events each. */
 async function addManyRuns(): Promise<void> {
@@ -101,13 +128,6 @@ async function leastOf(rounds: number, work: () => Promise<unknown>): Promise<nu
     took.push((user + system) / 1000)
   }
   return Math.min(...took)
-}
-
-/** A yardstick for the speed of the machine: sorts and writes as many rows, in about 20 ms. */
-async function sortAll(): Promise<void> {
-  const rows = Array.from({ length: many }, (_, at) => ({ run: `run-${(at * 7919) % many}`, at }))
-  const text = JSON.stringify(rows.toSorted((one, other) => one.run.localeCompare(other.run)))
-  expect(JSON.parse(text)).toHaveLength(many)
 }
 
 const leastMs = (path: string, rounds: number): Promise<number> =>
@@ -200,8 +220,11 @@ describe('the list', () => {
     '/durations',
     '/durations?runbook=etcd-defrag',
     '/runs/run-a',
-  ])('%s is fast with ten thousand runs', async (path) => {
-    expect(await leastMs(path, 7)).toBeLessThan(6 * (await leastOf(7, sortAll)))
+  ])('%s reads only a small part of ten thousand runs', async (path) => {
+    Object.assign(work, { calls: 0, rows: 0 })
+    expect((await get(path)).status).toBe(200)
+    expect(work.calls).toBeGreaterThan(0)
+    expect(work.calls + work.rows).toBeLessThan(many / 10)
   })
 })
 

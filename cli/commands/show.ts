@@ -53,7 +53,7 @@ export const watch: Command = {
   name: 'watch',
   usage: '[RUN]',
   summary: 'follow a run until it ends or needs you',
-  details: `${runHelp}
+  details: `${runHelp} If none is open, it is the run that ended last, within a minute.
 The command survives restarts of the worker and of Temporal. Ctrl-C ends the command. The run continues.
 
 ${keysHelp}`,
@@ -61,8 +61,8 @@ ${keysHelp}`,
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection) => {
-      const { findRun } = await import('../../client/run.ts')
-      const id = await findRun(connection, invocation.positionals[0])
+      const { findRunToWatch } = await import('../../client/run.ts')
+      const id = await findRunToWatch(connection, invocation.positionals[0])
       return (await showPlan(invocation, connection, id)) ?? watchToEnd(connection, id, invocation)
     }),
 }

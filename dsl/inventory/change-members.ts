@@ -5,7 +5,7 @@ import {
   refused,
   wordOf,
   type ClusterHosts,
-  type InventoryEdit,
+  type TextEdit,
   type Edited,
   type lists,
 } from './inventory-edit.ts'
@@ -105,12 +105,12 @@ export function returnHost(text: string, { cluster, host }: ReturnedHost): Edite
   })
 }
 
-const insert = (at: number, text: string): InventoryEdit => ({ range: { start: at, end: at }, text })
+const insert = (at: number, text: string): TextEdit => ({ range: { start: at, end: at }, text })
 
 const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
 
 /** Adds an entry after the last one: on the same line in a flow map, else on its own line. */
-function withEntry(text: string, map: YamlNode, key: string, value: string): readonly InventoryEdit[] {
+function withEntry(text: string, map: YamlNode, key: string, value: string): readonly TextEdit[] {
   const words = `${quoted(key)}: ${quoted(value)}`
   const last = entriesOf(map).at(-1)
   if (!last) return [{ range: map.range, text: `{ ${words} }` }]
@@ -125,7 +125,7 @@ function withItem(
   { entries }: ClusterHosts,
   name: (typeof lists)[number],
   word: string,
-): readonly InventoryEdit[] {
+): readonly TextEdit[] {
   const list = entries[name]?.value
   if (!list) return [insert(entries.members.keyRange.start, `${name}: [${quoted(word)}], `)]
   const last = itemsOf(list).at(-1)
@@ -135,14 +135,14 @@ function withItem(
   return [insert(lineEnd(text, last.range.end), `\n${dash}${quoted(word)}`)]
 }
 
-export function withoutEntry(text: string, map: YamlNode, key: string): readonly InventoryEdit[] {
+export function withoutEntry(text: string, map: YamlNode, key: string): readonly TextEdit[] {
   const entries = entriesOf(map)
   const ranges = entries.map(({ keyRange, value }) => ({ start: keyRange.start, end: value.range.end }))
   const at = entries.findIndex((entry) => entry.key === key)
   return without(text, map, ranges, at)
 }
 
-function withoutItem(text: string, entry: YamlEntry | undefined, word: string): readonly InventoryEdit[] {
+function withoutItem(text: string, entry: YamlEntry | undefined, word: string): readonly TextEdit[] {
   if (entry === undefined) return []
   const { keyRange, value: list } = entry
   const at = itemsOf(list).findIndex((item) => wordOf(item) === word)
@@ -155,12 +155,7 @@ function withoutItem(text: string, entry: YamlEntry | undefined, word: string): 
 }
 
 /** Removes one of several parts: with its comma from a flow node, else with its line. */
-function without(
-  text: string,
-  node: YamlNode,
-  parts: readonly Range[],
-  at: number,
-): readonly InventoryEdit[] {
+function without(text: string, node: YamlNode, parts: readonly Range[], at: number): readonly TextEdit[] {
   const [part, before, after] = [parts[at], parts[at - 1], parts[at + 1]]
   if (!part) return []
   if (!isFlow(text, node)) {

@@ -4,7 +4,7 @@ import { lineEnd, lineStart } from '../yaml/source.ts'
 import { blockYaml, flowYaml } from '../yaml/write-yaml.ts'
 import { entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 import { withoutEntry } from './change-members.ts'
-import { applyEdits, type InventoryEdit, type Edited, rootOf, unsafeLayout } from './inventory-edit.ts'
+import { applyEdits, type TextEdit, type Edited, rootOf, unsafeLayout } from './inventory-edit.ts'
 
 /** Edits the text of an inventory until it has the given content. What does not differ stays as it is written. */
 export function withContent(text: string, content: Values): Edited {
@@ -17,9 +17,9 @@ export function withContent(text: string, content: Values): Edited {
 
 const same = (one: Json, other: Json): boolean => canonicalText(one) === canonicalText(other)
 
-function editsTo(text: string, map: YamlNode, content: Values): readonly InventoryEdit[] {
+function editsTo(text: string, map: YamlNode, content: Values): readonly TextEdit[] {
   const entries = entriesOf(map)
-  const kept = entries.flatMap((entry): readonly InventoryEdit[] => {
+  const kept = entries.flatMap((entry): readonly TextEdit[] => {
     const value = own(content, entry.key)
     if (value === undefined) return withoutEntry(text, map, entry.key)
     if (same(toJson(entry.value), value)) return []
@@ -34,14 +34,14 @@ function editsTo(text: string, map: YamlNode, content: Values): readonly Invento
 
 const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
 
-function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Json): InventoryEdit {
+function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Json): TextEdit {
   const stays = isFlow(text, node) || (node.kind === 'scalar' && node.value !== null)
   if (stays) return { range: node.range, text: flowYaml(value) }
   return { range: { start: keyRange.end, end: lastOf(text, node) }, text: `: ${flowYaml(value)}` }
 }
 
 /** Adds entries after the last one: on the same line in a flow map, else on lines of their own. */
-function addition(text: string, map: YamlNode, added: Values): InventoryEdit {
+function addition(text: string, map: YamlNode, added: Values): TextEdit {
   const last = entriesOf(map).at(-1)
   if (last === undefined) return { range: map.range, text: flowYaml(added) }
   if (isFlow(text, map)) {

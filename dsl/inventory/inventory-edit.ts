@@ -29,12 +29,12 @@ export function refused(message: string): Refused {
 export const unsafeLayout = refused('its layout cannot be edited safely')
 
 /** Replaces a range of the text. */
-export interface InventoryEdit {
+export interface TextEdit {
   readonly range: Range
   readonly text: string
 }
 
-export function applyEdits(text: string, edits: readonly InventoryEdit[]): string {
+export function applyEdits(text: string, edits: readonly TextEdit[]): string {
   const fromEnd = edits.toSorted((a, b) => b.range.start - a.range.start)
   return fromEnd.reduce(
     (result, { range, text: word }) => result.slice(0, range.start) + word + result.slice(range.end),
@@ -97,7 +97,7 @@ export type ExpectedHosts = Pick<ClusterHosts, 'members' | 'spares' | 'leftOut' 
 /** Applies edits, and refuses them if the cluster does not have the expected hosts afterwards. */
 export function editHosts(
   text: string,
-  edits: readonly InventoryEdit[],
+  edits: readonly TextEdit[],
   cluster: string,
   expected: ExpectedHosts,
 ): Edited {

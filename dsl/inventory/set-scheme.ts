@@ -5,7 +5,7 @@ import {
   unsafeLayout,
   wordOf,
   wordsOf,
-  type InventoryEdit,
+  type TextEdit,
   type Edited,
 } from './inventory-edit.ts'
 import { lineStart } from '../yaml/source.ts'
@@ -33,7 +33,7 @@ function editsFor(
   text: string,
   name: string,
   scheme: string,
-): readonly InventoryEdit[] | Extract<Edited, { readonly ok: false }> {
+): readonly TextEdit[] | Extract<Edited, { readonly ok: false }> {
   const root = rootOf(text)
   if ('ok' in root) return root
   const cluster = childOf(childOf(root, 'clusters'), name)
@@ -56,7 +56,7 @@ const schemeOf = (node: YamlNode | undefined): YamlNode | undefined =>
   childOf(childOf(node, 'etcd'), 'scheme')
 
 /** Inserts the setting before the first key of the cluster's `etcd`. If there is no `etcd`, adds one. */
-function addedScheme(text: string, cluster: YamlNode, scheme: string): readonly InventoryEdit[] {
+function addedScheme(text: string, cluster: YamlNode, scheme: string): readonly TextEdit[] {
   const etcd = childOf(cluster, 'etcd')
   const hasSettings = entriesOf(etcd).length > 0
   const words = hasSettings ? `scheme: ${scheme}` : `etcd: { scheme: ${scheme} }`

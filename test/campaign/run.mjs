@@ -70,10 +70,10 @@ async function main(options) {
 
 /** Returns the test files in test/campaign, and the others that run samples or make random choices. */
 function partsOf(directory) {
-  const rooms = readdirSync(directory, { withFileTypes: true }).filter(
+  const folders = readdirSync(directory, { withFileTypes: true }).filter(
     (entry) => entry.isDirectory() && !/^\.|^(node_modules|dist)$/.test(entry.name),
   )
-  return rooms
+  return folders
     .flatMap(({ name }) =>
       readdirSync(join(directory, name), { recursive: true }).map((path) => join(name, path)),
     )

@@ -327,6 +327,10 @@ campaignTest(
     expect(watched.code).toBe(0)
     for (const guard of ['health', 'quorum'])
       expect(watched.out).toContain(`! OVERRIDDEN: the guard "${guard}"`)
+    // Without an ID, the run that has just ended is meant.
+    await until('the end to be listed', async () =>
+      (await quorate('bob', 'watch')).out.includes('OVERRIDDEN'),
+    )
     const overridden = ofName(await recordedEvents(recordOf(world), id), 'guard.overridden')
     expect(overridden.map(({ data }) => data)).toMatchObject([
       { guard: 'health', by: 'grace', comment: 'I see smoke', reason: 'h1 burns' },

@@ -147,6 +147,8 @@ withBrowser('the Temporal UI as the only client', () => {
       await start('Start etcd-recover', (input) => signed(input).replace('{', '{"stable":"500ms",')),
     )
     await waitingOf(run)
+    // The tab "Call Stack" shows this query.
+    expect(await run.handle.query('__stack_trace')).toMatch(/at .*decide/)
     await open(run.id)
     await page
       .getByText(/WAITS FOR AN APPROVAL: recover \(way: survivor\)/)

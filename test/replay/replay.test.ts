@@ -24,8 +24,17 @@ test('there is a history of every story', () => {
   expect(histories.map(({ file }) => file)).toEqual(expect.arrayContaining(stories.map(({ name }) => `${name}.json`)))
 })
 
-test.each(histories)('$file replays', async (recorded) => {
-  await expect(replay(await workflowBundle(), recorded)).resolves.toBeUndefined()
+describe('recorded histories', () => {
+  /** One worker replays all, because starting one takes longer than a replay. */
+  const errors: unknown[] = []
+  beforeAll(async () => {
+    for await (const { error } of Worker.runReplayHistories({ workflowBundle: await workflowBundle() }, histories)) errors.push(error)
+    expect(errors).toHaveLength(histories.length)
+  }, 180_000)
+
+  test.each(histories.map(({ file }, at) => ({ file, at })))('$file replays', ({ at }) => {
+    expect(errors[at]).toBeUndefined()
+  })
 })
 
 describe('a run that must continue in a new execution after each step', () => {

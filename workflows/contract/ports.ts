@@ -6,7 +6,7 @@ import type { Expression, Json, Program } from '../../dsl/program/program.ts'
 
 /**
  * The interface between the interpreter and its surroundings. In production it is implemented with Temporal, in tests
- * and rehearsals with answers from a file. This file holds types only, because activities import it too.
+ * and the tests of runbooks with answers from a file. This file holds types only, because activities import it too.
  */
 export interface Ports {
   /** Settles as `work` does, but only while no other branch runs, and in the order of the calls. */

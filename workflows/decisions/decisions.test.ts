@@ -75,7 +75,7 @@ test('an approval by two people of a role, without the person who started the ru
     /ada@phone started this run/,
   )
   expect(await decide(handle, 'approve', { by: 'grace', comment: 'fine' })).toEqual({
-    message: 'Accepted: approve "approval"; 1 more person has to approve. What was asked: Lose **it**?',
+    message: 'Accepted: approve "approval"; 1 more person has to approve. What was asked: Lose it?',
     step: 'ok',
     ask: 1,
   })

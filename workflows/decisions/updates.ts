@@ -227,6 +227,6 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
 /** Repeats the question, so that people see what they have answered. */
 function accepted(kind: DecisionKind, { failure, approval }: Waiting, missing: number): string {
   const more = missing === 1 ? '; 1 more person has to approve' : `; ${missing} more people have to approve`
-  const question = approval ? ` What was asked: ${oneLine(approval.message, 300)}` : ''
+  const question = approval ? ` What was asked: ${oneLine(approval.message.replaceAll('**', ''), 300)}` : ''
   return `Accepted: ${kind} "${failure.summary}"${missing === 0 ? '' : more}.${question}`
 }

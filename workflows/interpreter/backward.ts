@@ -5,7 +5,7 @@ import { StepFailure } from './failure.ts'
 import { partContext, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { askPeople, type Direction, passOver, type Run, skippedBy } from './run.ts'
-import { RunEnded, type Tally } from './run-end.ts'
+import { EndOfRun, type Tally } from './run-end.ts'
 import type { UndoEntry } from './undo-stack.ts'
 import { Walker } from './walker.ts'
 
@@ -122,8 +122,8 @@ export class Backward implements Direction {
     return this.#run.memory.tried(path) !== undefined
   }
 
-  #aborted(failure: Failure, decision: Decision): RunEnded {
-    return new RunEnded({ kind: 'aborted', failure, decision, tally: this.#tally() })
+  #aborted(failure: Failure, decision: Decision): EndOfRun {
+    return new EndOfRun({ kind: 'aborted', failure, decision, tally: this.#tally() })
   }
 
   #question(failure: Failure, offers: readonly DecisionKind[], withheld: Waiting['withheld']): Waiting {

@@ -9,7 +9,7 @@ import { isWithin, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import { askPeople, type Direction, type Fork, hasBody, passOver, type Run, skippedBy } from './run.ts'
-import { RunEnded, type Tally } from './run-end.ts'
+import { EndOfRun, type Tally } from './run-end.ts'
 import { renderText } from './summary.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
 
@@ -62,7 +62,7 @@ export class Forward implements Direction {
 
   async #requirePreconditions(step: Step): Promise<void> {
     const failure = await checkPreconditions(this.#run, step)
-    if (failure) throw new RunEnded({ kind: 'failed', failure, tally: this.tally() })
+    if (failure) throw new EndOfRun({ kind: 'failed', failure, tally: this.tally() })
   }
 
   fork(path: string, count: number): Fork {
@@ -191,8 +191,8 @@ export class Forward implements Direction {
     }
   }
 
-  #failedEnd({ failure }: FailedStep): RunEnded {
-    return new RunEnded({ kind: 'failed', failure, tally: this.tally() })
+  #failedEnd({ failure }: FailedStep): EndOfRun {
+    return new EndOfRun({ kind: 'failed', failure, tally: this.tally() })
   }
 
   /** Leaves the steps around the failed one, up to the step at `rescuer`. Their effects can still be undone. */
@@ -227,7 +227,7 @@ export class Forward implements Direction {
       case 'skip':
         return passOver(this.#run, this, failed, 'skipped', skippedBy(decision))
       case 'abort':
-        throw new RunEnded({ kind: 'aborted', failure: failed.failure, decision, tally: this.tally() })
+        throw new EndOfRun({ kind: 'aborted', failure: failed.failure, decision, tally: this.tally() })
       case 'rollback':
         return this.#askAboutFailure(failed, await this.#rollBack(failed, decision))
     }
@@ -316,7 +316,7 @@ export class Forward implements Direction {
     return paths.map((path) => this.#run.outline.summary(path))
   }
 
-  /** Returns why the rollback was withdrawn. Throws `RunEnded` after a complete one. */
+  /** Returns why the rollback was withdrawn. Throws `EndOfRun` after a complete one. */
   async #rollBack(failed: FailedStep, decision?: Decision): Promise<string> {
     const { memory, outline } = this.#run
     const entries = this.#undoEntries(failed)
@@ -330,7 +330,7 @@ export class Forward implements Direction {
       return error.message
     }
     const { barrier } = this.#runStack
-    throw new RunEnded({
+    throw new EndOfRun({
       kind: 'rolledBack',
       failure: failed.failure,
       ...(decision ? { decision } : {}),

@@ -8,7 +8,7 @@ import { Outline } from './outline.ts'
 import { rootContext, type StepContext } from './step-context.ts'
 import type { OverrideRequest, Ports, RunPhase, RunState, Waiting } from '../contract/ports.ts'
 import type { Run } from './run.ts'
-import { RunEnded, type RunEnd } from './run-end.ts'
+import { EndOfRun, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
 import { summaryOf } from './summary.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -63,7 +63,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
     return endWithOutputs(run.program, root.scope.values(), forward)
   } catch (error) {
     if (error instanceof RunCancelled) return { kind: 'cancelled', tally: forward.tally() }
-    if (!(error instanceof RunEnded)) throw error
+    if (!(error instanceof EndOfRun)) throw error
     // `always` steps may have run since the error was thrown, so the tally is made again.
     return error.end.kind === 'done' ? error.end : { ...error.end, tally: forward.tally() }
   }

@@ -31,7 +31,7 @@ export type RunEnd =
   | { readonly kind: 'cancelled'; readonly tally: Tally }
 
 /** Ends the run from anywhere in the interpreter. */
-export class RunEnded extends Error {
+export class EndOfRun extends Error {
   override readonly name = 'Ended'
   readonly end: RunEnd
 

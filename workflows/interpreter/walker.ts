@@ -18,7 +18,7 @@ import { type LeafStep, Performer } from './perform.ts'
 import { contextOf, itemsOf, iterations, partContext, type StepContext } from './step-context.ts'
 import type { Failure, StepResult, StepView } from '../contract/ports.ts'
 import { type Direction, hasBody, type Run, type StepWithBody } from './run.ts'
-import { RunEnded } from './run-end.ts'
+import { EndOfRun } from './run-end.ts'
 import { summaryOf } from './summary.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 
@@ -65,7 +65,7 @@ export class Walker {
     try {
       await this.#withRescue(step, context)
     } catch (error) {
-      const isEnd = error instanceof RunEnded || error instanceof RunCancelled
+      const isEnd = error instanceof EndOfRun || error instanceof RunCancelled
       if (!isEnd && !(error instanceof RescueNeeded)) throw error
       thrown = error
     }
@@ -313,7 +313,7 @@ export class Walker {
 }
 
 function outcomeOf(error: unknown): Json {
-  if (error instanceof RunEnded) return error.end.kind
+  if (error instanceof EndOfRun) return error.end.kind
   return error instanceof RunCancelled ? 'cancelled' : 'failed'
 }
 

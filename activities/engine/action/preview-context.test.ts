@@ -39,7 +39,7 @@ describe('on a host', () => {
   test('only commands marked as reads run', async () => {
     const { host, reached, record } = spied()
     await host.exec({ argv: ['cat', 'f'], reads: true })
-    await expect(host.exec({ argv: ['rm', 'f'] })).rejects.toThrow('a plan changes nothing')
+    await expect(host.exec({ argv: ['rm', 'f'] })).rejects.toThrow('A plan does not make this change')
     expect(reached).toEqual(['exec cat f'])
     expect(record.changes).toEqual([{ kind: 'command', host: 'h1', argv: ['rm', 'f'], stdinBytes: 0 }])
   })
@@ -54,7 +54,7 @@ describe('on a host', () => {
 
   test('no data is sent there', () => {
     const { host, record } = spied()
-    expect(() => host.refuseTransfer?.('a file')).toThrow('a plan changes nothing')
+    expect(() => host.refuseTransfer?.('a file')).toThrow('A plan does not make this change')
     expect(record.changes).toEqual([{ kind: 'transfer', host: 'h1', what: 'a file' }])
   })
 })
@@ -100,7 +100,7 @@ describe('on a cluster', () => {
   test.each([...changes, ...upkeep])('%s is noted and not sent', async (call) => {
     const { endpoint, reached, record } = spied()
     await expect(Reflect.apply(Reflect.get(endpoint, call), endpoint, [new Uint8Array(1)])).rejects.toThrow(
-      'a plan changes nothing',
+      'A plan does not make this change',
     )
     expect(reached).toEqual([])
     expect(record.changes).toHaveLength(1)

@@ -92,8 +92,8 @@ function invalid(seen: SettingsSeen): readonly StartFinding[] {
       ? [
           breaks(
             'refused-setting',
-            `etcd on ${host} does not start with ${named(setting)}=${setting.value} in ${setting.where}: ${why}.`,
-            'Correct it there.',
+            `etcd on ${host} does not start with ${named(setting)}=${setting.value}${setting.isPlanned ? '' : ` in ${setting.where}`}: ${why}.`,
+            setting.isPlanned ? 'Correct the input of the run.' : 'Correct it there.',
             setting,
           ),
         ]

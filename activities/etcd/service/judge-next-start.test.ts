@@ -27,6 +27,8 @@ const variables = [
 interface Host {
   /** Lines at the end of the configuration file. */
   readonly file?: string
+  /** Settings that the run is about to write. */
+  readonly changes?: Record<string, string>
   readonly dropIn?: string
   readonly more?: SourceText
   readonly runsWith?: readonly string[]
@@ -34,7 +36,7 @@ interface Host {
   readonly seen?: Partial<NextStart>
 }
 
-function judged({ file = '', dropIn = '', more, runsWith = [], ...over }: Host) {
+function judged({ file = '', dropIn = '', more, runsWith = [], changes = {}, ...over }: Host) {
   const text = `${variables.join('\n')}\n${file}\n`
   const unit = `# /lib/systemd/system/etcd.service\n[Service]\nExecStart=/bin/etcd\n\n# /etc/systemd/system/etcd.service.d/a.conf\n[Service]\n${dropIn}\n`
   const running = startedWith([], [...variables, ...runsWith])
@@ -50,7 +52,7 @@ function judged({ file = '', dropIn = '', more, runsWith = [], ...over }: Host) 
     fenced: false,
     ...over.sources,
   }
-  const next = nextSettings(layout, text, sources)
+  const next = nextSettings(layout, text, sources, { changes })
   const sameData = next.byFlag.get('data-dir')?.value === '/data'
   return judgeNextStart({
     host: 'h1',
@@ -197,4 +199,11 @@ test.each<[string, Host, string]>([
   ],
 ])('%s', (_what, host, found) => {
   expect(judged(host).map(({ severity, kind }) => `${severity} ${kind}`)).toEqual([found])
+})
+
+test('a wrong setting is corrected where it stands: in the file, or in the input of the run', () => {
+  const cures = (host: Host) =>
+    judged(host).flatMap(({ kind, cure }) => (kind === 'refused-setting' ? [cure] : []))
+  expect(cures({ file: 'ETCD_ELECTION_TIMEOUT=10' })).toEqual(['Correct it there.'])
+  expect(cures({ changes: { 'election-timeout': '10' } })).toEqual(['Correct the input of the run.'])
 })

@@ -13,6 +13,8 @@ import type { SourceText, StartSources } from './start-sources.ts'
 export interface Placed extends Found {
   readonly flag: string
   readonly where: string
+  /** Set if the run is about to write it there. */
+  readonly isPlanned?: true
 }
 
 /** The settings that etcd gets at its next start. */
@@ -105,7 +107,9 @@ function withChanges(
 ): readonly Placed[] {
   const added = Object.entries(changes).flatMap(([flag, value]) => {
     const former = settings.find((each) => each.flag === flag)
-    return value === null ? [] : [{ flag, value, way: former?.way ?? way, open: false, where: path }]
+    return value === null
+      ? []
+      : [{ flag, value, way: former?.way ?? way, open: false, where: path, isPlanned: true as const }]
   })
   return [...settings.filter(({ flag }) => !(flag in changes)), ...added]
 }

@@ -1,9 +1,7 @@
-import { entryOf, type YamlEntry, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
+import { entryOf, type MapNode, type YamlEntry, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import { lineStart, newlineOf, nextLine } from './lines.ts'
 import { type SettingsEdit, spliced } from './settings-text.ts'
-
-export type MapNode = Extract<YamlNode, { kind: 'map' }>
 
 /**
  * Changes one value of a YAML text. Comments, order and all other values stay byte for byte. `value` is YAML on one

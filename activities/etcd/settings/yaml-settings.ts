@@ -1,10 +1,10 @@
 import { readYaml } from '../../../dsl/yaml/read-yaml.ts'
-import type { YamlNode } from '../../../dsl/yaml/yaml-node.ts'
+import type { MapNode, YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import { isBoolean, isDuration, isNumber } from './flag-kinds.ts'
 import { durationText, nanoseconds } from './go-duration.ts'
 import type { Found, SettingChanges } from './settings-text.ts'
-import { type MapNode, withValue } from './yaml-edit.ts'
+import { withValue } from './yaml-edit.ts'
 import { flagAt, whyNotInYaml, yamlPlace, type YamlPlace } from './yaml-places.ts'
 
 /**
