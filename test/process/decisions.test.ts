@@ -174,7 +174,7 @@ test('a run records all decisions about it, the refused ones too', async () => {
     await refused('bob', ['resume', id], /The run is not paused/)
     const first = await quorate('grace', 'approve', id, '--comment', 'fine by me')
     expect(first.out).toBe(
-      `Accepted: approve "leave it down"; 1 more person has to approve. What was asked: Leave **${member}** down for an hour?\n`,
+      `Accepted: approve "leave it down"; 1 more person has to approve. What was asked: Leave ${member} down for an hour?\n`,
     )
     await refused(
       'grace@phone',
