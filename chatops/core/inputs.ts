@@ -1,4 +1,5 @@
-import type { InputSpec, Program } from '../../dsl/program/program.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
 import { type Line, linesOf, type Message, text, title } from '../message/message.ts'

@@ -1,4 +1,5 @@
-import type { InputSpec, Program } from '../../dsl/program/program.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'

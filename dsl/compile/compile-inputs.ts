@@ -4,8 +4,8 @@ import type { Code } from '../yaml/codes.ts'
 import { complain, warnOfNumber, type Compiler } from './compiler.ts'
 import { parseBytes, parseDuration } from '../util/duration.ts'
 import { checkValue } from '../program/inputs.ts'
-import type { InputSpec } from '../program/program.ts'
-import { inputSchema, type InputSource } from './runbook-schema.ts'
+import type { InputSpec } from '../program/input-spec.ts'
+import { inputSchema, type InputSource } from './input-schema.ts'
 import { childOf, entriesOf, entryOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the declared inputs of a runbook. Reports invalid ones and leaves them out. */

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { durationRule, parseDuration } from '../util/duration.ts'
-import { oneOrMoreRoles } from '../policy/policy.ts'
-import { inputTypes } from '../program/program.ts'
+import { durationTemplate, waitingKeys } from './waiting-schema.ts'
 
 /** The structure of a runbook's source. The steps are checked one by one, which gives clearer errors. */
 
@@ -13,33 +12,12 @@ const duration = z
   .refine((text) => parseDuration(text) !== undefined, { error: durationRule })
   .meta({ examples: ['10s', '1m30s'] })
 
-/** A duration or a template. The compiler checks the value. */
-const durationTemplate = z.string({ error: durationRule })
-
-const numberOrText = z.union([z.number(), z.string()])
-
 const identifierText = z
   .string()
   .regex(identifier, { error: 'It must start with a small letter and contain only letters, digits and "_".' })
 
 const stepId = identifierText.refine((id) => !['undo', 'rescue', 'always'].includes(id), {
   error: 'This name is reserved: paths of steps contain it for the steps in "undo", "rescue" and "always".',
-})
-
-export const inputSchema = z.strictObject({
-  type: z.enum(inputTypes).describe('The type of the value.'),
-  description: z.string().describe('The purpose of the input, in one sentence.').default(''),
-  required: z
-    .boolean()
-    .describe('Whether the input must be given. Default: true, unless there is a default.')
-    .optional(),
-  default: anything.describe('The value if the input is not given.').optional(),
-  pattern: z.string().describe('A regular expression that the whole string must match.').optional(),
-  min: numberOrText
-    .describe('The minimum of a number, duration or size, or the minimum length of a string or list.')
-    .optional(),
-  max: numberOrText.describe('The maximum, as for `min`.').optional(),
-  values: z.array(z.string()).min(1).describe('The values of an enum.').optional(),
 })
 
 export const runbookSchema = z.strictObject({
@@ -131,15 +109,6 @@ const callStep = {
 
 const maxParallelSteps = 50
 
-const question = {
-  by: oneOrMoreRoles
-    .describe("The role in the worker's policy that may answer, or several roles. Default: everybody.")
-    .optional(),
-  expires: durationTemplate
-    .describe('The step fails if nobody answers in this time: a duration, or an expression that returns one.')
-    .optional(),
-}
-
 export const stepSchemas = {
   uses: z.strictObject({ uses: z.string().describe('The action to run.'), ...callStep }),
   gate: z.strictObject({
@@ -198,27 +167,6 @@ export const stepSchemas = {
     with: z.record(z.string(), anything).describe('Its inputs.').default({}),
     ...anyStep,
   }),
-  approve: z.strictObject({
-    approve: z
-      .strictObject({
-        message: z
-          .string()
-          .min(1)
-          .describe('The question, as Markdown: what will happen, and what the risk is.'),
-        people: z.int().min(1).max(20).describe('How many different people must approve.').default(1),
-        notRequester: z
-          .boolean()
-          .describe('Whether the person who started the run may not approve.')
-          .default(false),
-        ...question,
-      })
-      .describe('Waits until a person approves. If the person rejects, the step fails with their comment.'),
-    ...anyStep,
-  }),
-  wait: z.strictObject({
-    wait: durationTemplate.describe('How long to wait: a duration, or an expression that returns one.'),
-    ...anyStep,
-  }),
   notify: z.strictObject({
     notify: z
       .strictObject({
@@ -231,20 +179,9 @@ export const stepSchemas = {
       .describe('Sends a notice. If it cannot be delivered, the run continues.'),
     ...anyStep,
   }),
-  manual: z.strictObject({
-    manual: z
-      .strictObject({
-        message: z.string().min(1).describe('What a person must do by hand, as Markdown.'),
-        confirm: z
-          .string()
-          .min(1)
-          .describe('Text that the person must type to confirm, such as the name of the host.')
-          .optional(),
-        ...question,
-      })
-      .describe('Waits until a person confirms that they did something by hand.'),
-    ...anyStep,
-  }),
+  approve: z.strictObject({ approve: waitingKeys.approve, ...anyStep }),
+  manual: z.strictObject({ manual: waitingKeys.manual, ...anyStep }),
+  wait: z.strictObject({ wait: waitingKeys.wait, ...anyStep }),
 } as const
 
 export type StepKind = keyof typeof stepSchemas
@@ -263,6 +200,5 @@ export const stepKinds: readonly StepKind[] = [
   'wait',
 ]
 
-export type InputSource = z.output<typeof inputSchema>
 export type RunbookSource = z.output<typeof runbookSchema>
 export type StepSource = { readonly [Kind in StepKind]: z.output<(typeof stepSchemas)[Kind]> }

@@ -1,6 +1,6 @@
 import type { JsonSchema } from '../program/action-spec.ts'
 import { isJsonList, mapValues, own, recordOf, resolveReference, type Json } from '../util/json.ts'
-import type { InputSpec } from '../program/program.ts'
+import type { InputSpec } from '../program/input-spec.ts'
 
 /** The type of a value in an expression. `dyn` allows any value. */
 export type Type =

@@ -1,7 +1,8 @@
 import type { JsonSchema } from '../program/action-spec.ts'
 import { amountText } from '../util/duration.ts'
 import { mapValues, type Json } from '../util/json.ts'
-import type { InputSpec, Program } from '../program/program.ts'
+import type { Program } from '../program/program.ts'
+import type { InputSpec } from '../program/input-spec.ts'
 import { valueOrExpression } from '../expression/schema-or-expression.ts'
 
 /** The JSON Schema for `with` in a call of a runbook. */

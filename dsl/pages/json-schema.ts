@@ -7,13 +7,8 @@ import { inventorySchema } from '../inventory/inventory-schema.ts'
 import { mapValues, recordOf } from '../util/json.ts'
 import { policySchema } from '../policy/policy.ts'
 import type { Program } from '../program/program.ts'
-import {
-  inputSchema,
-  runbookSchema,
-  stepKinds,
-  stepSchemas,
-  type StepKind,
-} from '../compile/runbook-schema.ts'
+import { runbookSchema, stepKinds, stepSchemas, type StepKind } from '../compile/runbook-schema.ts'
+import { inputSchema } from '../compile/input-schema.ts'
 import { orExpression } from '../expression/schema-or-expression.ts'
 
 /**

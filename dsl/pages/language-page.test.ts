@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { catalogue } from '../../activities/catalogue.ts'
 import { compileRunbook } from '../compile/compile.ts'
 import { printProblems } from '../yaml/print.ts'
-import { inputTypes } from '../program/program.ts'
+import { inputTypes } from '../program/input-spec.ts'
 import { stepKinds } from '../compile/runbook-schema.ts'
 
 const page = readFileSync('docs/language.md', 'utf8')

@@ -2,7 +2,8 @@ import { amountText } from '../util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
 import { cell, code, codeOf, proseOf, titleOf } from './page-text.ts'
-import type { Effect, InputSpec, Program, Step } from '../program/program.ts'
+import type { Effect, Program, Step } from '../program/program.ts'
+import type { InputSpec } from '../program/input-spec.ts'
 
 /** The source of a page. */
 export interface Origin {

@@ -1,6 +1,6 @@
 import type { Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
-import type { InputSpec, InputType } from './program.ts'
+import type { InputSpec, InputType } from './input-spec.ts'
 
 export type InputSpecs = Readonly<Record<string, InputSpec>>
 

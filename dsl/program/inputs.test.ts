@@ -3,7 +3,7 @@ import { fc } from '../../test/support/properties.ts'
 import type { InputSpecs } from './input-names.ts'
 import { checkInputs, inputProblemsText } from './inputs.ts'
 import type { Json } from '../util/json.ts'
-import type { InputSpec } from './program.ts'
+import type { InputSpec } from './input-spec.ts'
 
 const spec = (type: InputSpec['type'], more: Partial<InputSpec> = {}): InputSpec => ({
   type,

@@ -2,7 +2,7 @@ import { amountText, parseBytes, parseDuration } from '../util/duration.ts'
 import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } from './input-names.ts'
 import { isRecord, own, type Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
-import type { InputSpec } from './program.ts'
+import type { InputSpec } from './input-spec.ts'
 
 export type CheckedInputs =
   | { readonly ok: true; readonly value: Readonly<Record<string, Json>> }

@@ -1,4 +1,6 @@
 import type { Json } from '../util/json.ts'
+import type { InputSpec } from './input-spec.ts'
+import type { ApproveStep, ManualStep, WaitStep } from './waiting-steps.ts'
 
 export type { Json } from '../util/json.ts'
 
@@ -41,41 +43,6 @@ export type Template =
   | { readonly kind: 'list'; readonly items: readonly Template[] }
   | { readonly kind: 'map'; readonly entries: Readonly<Record<string, Template>> }
 
-export const inputTypes = [
-  'string',
-  'integer',
-  'boolean',
-  'duration',
-  'bytes',
-  'enum',
-  'list',
-  'cluster',
-  'member',
-  'host',
-  'snapshot',
-  'secret',
-] as const
-
-export type InputType = (typeof inputTypes)[number]
-
-/**
- * The declaration of an input. Checked values have these types: a duration is a number of milliseconds; a size is a
- * number of bytes; `cluster`, `member` and `host` are names in the inventory; a secret is a reference (`env:NAME` or
- * `file:PATH`).
- */
-export interface InputSpec {
-  readonly type: InputType
-  readonly description: string
-  readonly required: boolean
-  /** The checked value: milliseconds for a duration. */
-  readonly default?: Json
-  readonly pattern?: string
-  /** In milliseconds, bytes, items or characters, depending on the type. */
-  readonly min?: number
-  readonly max?: number
-  readonly values?: readonly string[]
-}
-
 export interface RetrySpec {
   /** Including the first attempt. */
   readonly attempts: number
@@ -100,7 +67,7 @@ export interface PinnedAction {
  */
 export type OnFailure = 'pause' | 'rollback' | 'continue' | 'fail'
 
-interface StepBase {
+export interface StepBase {
   /** The path of ids, or of kinds with numbers, from the top: `move/stop`. Unique in the program. */
   readonly key: string
   /** Expressions read the step's outputs as `steps.ID`. */
@@ -196,38 +163,6 @@ export interface CallStep extends StepBase {
   readonly steps: readonly Step[]
   /** The value of `steps.ID`. Reads the scope of the called runbook. */
   readonly outputs: Readonly<Record<string, Template>>
-}
-
-/** A question to a person. */
-export interface Question {
-  /** Markdown. */
-  readonly message: Template
-  /** Roles that may answer. Everybody may by default. */
-  readonly by?: readonly string[]
-  /** The step fails if nobody has answered after so many milliseconds. */
-  readonly expiresMs?: Template
-}
-
-/** Waits for approval. Outputs: who approved (`by`), their `comment`, and when (`at`, ISO 8601 in UTC). */
-export interface ApproveStep extends StepBase, Question {
-  readonly kind: 'approve'
-  /** How many different people must approve. Default: 1. */
-  readonly people?: number
-  /** True if the person who started the run may not approve. */
-  readonly notRequester?: true
-}
-
-/** Waits until a person confirms that they did something by hand. The outputs are those of an approval. */
-export interface ManualStep extends StepBase, Question {
-  readonly kind: 'manual'
-  /** Text that the person must type to confirm. */
-  readonly confirm?: Template
-}
-
-export interface WaitStep extends StepBase {
-  readonly kind: 'wait'
-  /** Milliseconds, at most `longestWaitMs`. */
-  readonly waitMs: Template
 }
 
 /** Sends a notice. A notice that cannot be delivered does not fail the run. */

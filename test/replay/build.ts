@@ -1,24 +1,6 @@
-import type {
-  ApproveStep,
-  AssertStep,
-  CallStep,
-  Effect,
-  Expression,
-  ForEachStep,
-  GateStep,
-  GroupStep,
-  InputSpec,
-  ManualStep,
-  NotifyStep,
-  ParallelStep,
-  PinnedAction,
-  Program,
-  SetStep,
-  Step,
-  Template,
-  UsesStep,
-  WaitStep,
-} from '../../dsl/program/program.ts'
+import type { AssertStep, CallStep, Effect, Expression, ForEachStep, GateStep, GroupStep, NotifyStep, ParallelStep, PinnedAction, Program, SetStep, Step, Template, UsesStep } from '../../dsl/program/program.ts'
+import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
 /** Functions that build programs for tests, in the form that the compiler produces. */
 

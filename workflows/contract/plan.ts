@@ -1,5 +1,6 @@
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
-import type { Effect, InputSpec, Json, Step } from '../../dsl/program/program.ts'
+import type { Effect, Json, Step } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { LockHolder } from './lock.ts'
 import type { ActionCall, ActionRequest, FailureKind, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'

@@ -1,6 +1,7 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
-import type { ApproveStep, Expression, Json, ManualStep, Template } from '../../dsl/program/program.ts'
+import type { Expression, Json, Template } from '../../dsl/program/program.ts'
+import type { ApproveStep, ManualStep } from '../../dsl/program/waiting-steps.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
-import type { InputSpec, Json, Program } from '../../dsl/program/program.ts'
+import type { Json, Program } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { assert, call, forEach, program, set, template, undoneBy, uses } from '../../test/replay/build.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { interpret } from './interpreter.ts'

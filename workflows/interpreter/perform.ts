@@ -1,18 +1,16 @@
 import { holds, narrow, render } from '../../dsl/expression/expression.ts'
 import type {
-  ApproveStep,
   AssertStep,
   GateStep,
   Json,
-  ManualStep,
   NotifyStep,
   PinnedAction,
   RetrySpec,
   Step,
   Template,
   UsesStep,
-  WaitStep,
 } from '../../dsl/program/program.ts'
+import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
 import { approvalOf } from './approval.ts'
 import { isEffect } from './effect.ts'
 import { orStepFailure, StepFailure } from './failure.ts'

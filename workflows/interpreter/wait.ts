@@ -1,6 +1,6 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { render } from '../../dsl/expression/expression.ts'
-import type { WaitStep } from '../../dsl/program/program.ts'
+import type { WaitStep } from '../../dsl/program/waiting-steps.ts'
 import { longestWaitMs } from '../../dsl/compile/wait.ts'
 import { StepFailure } from './failure.ts'
 import type { Values } from '../../dsl/util/json.ts'

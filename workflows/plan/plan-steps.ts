@@ -1,17 +1,15 @@
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { asText, holds } from '../../dsl/expression/expression.ts'
 import type {
-  ApproveStep,
   AssertStep,
   GateStep,
   Json,
-  ManualStep,
   NotifyStep,
   SetStep,
   Step,
   UsesStep,
-  WaitStep,
 } from '../../dsl/program/program.ts'
+import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import {
   certaintyOf,

@@ -13,7 +13,7 @@ import {
   untilStatus,
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
-import type { InputSpec } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { RunResult } from '../contract/run-api.ts'
 
 jest.setTimeout(60_000)

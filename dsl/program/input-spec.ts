@@ -1,0 +1,36 @@
+import type { Json } from '../util/json.ts'
+
+export const inputTypes = [
+  'string',
+  'integer',
+  'boolean',
+  'duration',
+  'bytes',
+  'enum',
+  'list',
+  'cluster',
+  'member',
+  'host',
+  'snapshot',
+  'secret',
+] as const
+
+export type InputType = (typeof inputTypes)[number]
+
+/**
+ * The declaration of an input. Checked values have these types: a duration is a number of milliseconds; a size is a
+ * number of bytes; `cluster`, `member` and `host` are names in the inventory; a secret is a reference (`env:NAME` or
+ * `file:PATH`).
+ */
+export interface InputSpec {
+  readonly type: InputType
+  readonly description: string
+  readonly required: boolean
+  /** The checked value: milliseconds for a duration. */
+  readonly default?: Json
+  readonly pattern?: string
+  /** In milliseconds, bytes, items or characters, depending on the type. */
+  readonly min?: number
+  readonly max?: number
+  readonly values?: readonly string[]
+}
