@@ -20,7 +20,7 @@ test('the tests of the library pass, through the built command', () => {
     cwd: root,
     encoding: 'utf8',
   })
-  expect(stdout).toMatch(/\n\d\d passed, 0 failed\n$/)
+  expect(stdout).toMatch(/\n\d{2,} passed, 0 failed\n$/)
   expect(stdout).not.toContain('✗')
   expect(status).toBe(0)
 }, 120_000)

@@ -191,7 +191,7 @@ steps:
           - assert:
               - that: steps.unmoved.clusterVersion != "" || steps.before.voters == 1
                 else: 'No member reports the version of ${{ inputs.cluster }}, so ${{ member.version }} might not start in it.'
-              - that: steps.unmoved.clusterVersion in ["", steps.before.clusterVersion]
+              - that: steps.unmoved.clusterVersion == "" || steps.unmoved.clusterVersion == steps.before.clusterVersion
                 else: '${{ inputs.cluster }} is already at version ${{ steps.unmoved.clusterVersion }}, where ${{ member.version }} does not start. Finish the upgrade, then use etcd-downgrade if you need to.'
           - uses: service.stop
             with:
