@@ -237,14 +237,17 @@ expect:
         'retry is withheld: nothing has failed; approve or reject it',
         'skip is withheld: nothing has failed; approve or reject it',
         'confirm is withheld: nothing is done by hand here; approve it instead',
-        'rollback is withheld: there is nothing to roll back',
+        'rollback is withheld: nothing was done that could be taken back, so there is nothing to roll back',
         'abort is withheld: nothing has changed yet; to end the run, reject it',
       ],
     ],
     [
       'a decision that is not offered',
       'decide: [rollback]\nexpect: { end: waiting }',
-      ['6:13 decide', 'rollback is not offered at "consent": there is nothing to roll back'],
+      [
+        '6:13 decide',
+        'rollback is not offered at "consent": nothing was done that could be taken back, so there is nothing to roll back',
+      ],
     ],
     [
       'a decision about another step',

@@ -86,7 +86,12 @@ describe('refused decisions and their messages', () => {
       undefined,
       /"skip" is not offered: the runbook does not allow.*Offered: retry, abort\./,
     ],
-    ['a rollback of nothing', 'rollback', {}, /"rollback" is not offered: there is nothing to roll back/],
+    [
+      'a rollback of nothing',
+      'rollback',
+      {},
+      /"rollback" is not offered: nothing was done that could be taken back, so there is nothing to roll back/,
+    ],
     [
       'another program',
       'retry',

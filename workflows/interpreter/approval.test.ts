@@ -209,7 +209,7 @@ describe('manual work', () => {
       retry: 'nothing has failed; confirm or reject it',
       skip: 'nothing has failed; confirm or reject it',
       approve: 'this is done by hand; confirm it instead',
-      rollback: 'there is nothing to roll back',
+      rollback: 'nothing was done that could be taken back, so there is nothing to roll back',
     })
     expect([end.kind, world.calls[0]?.with]).toEqual(['done', { who: 'ada' }])
     expect(view?.steps[0]).toMatchObject({ status: 'done', note: 'confirmed by ada' })

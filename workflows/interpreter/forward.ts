@@ -295,7 +295,7 @@ export class Forward implements Direction {
     if (step.noReturn && isEffect(this.#run.program, step) && mayHavePassed)
       return `the step may have taken effect, and there is no way back after it: ${noReturnReason(step, context)}`
     if (this.#undoEntries(failed).length > 0) return undefined
-    return this.#runStack.barrier ?? 'there is nothing to roll back'
+    return this.#runStack.barrier ?? nothingToUndo
   }
 
   /** True if a rollback is not needed: neither this step nor an earlier one left anything that it could undo. */
@@ -350,3 +350,5 @@ const noReturnReason = ({ noReturn }: Step, { scope }: StepContext): string =>
 /** An `assert` or a call only reads the results of earlier steps, which do not change. */
 const failsAgain = ({ kind }: Step): boolean => kind === 'assert' || kind === 'call'
 const whyNoRetry = 'it would read the same results again; fix the cause, then start a new run'
+/** Tests of runbooks match either half of this sentence: see `test/released/`. */
+const nothingToUndo = 'nothing was done that could be taken back, so there is nothing to roll back'

@@ -278,7 +278,9 @@ describe('after a failure', () => {
 
     test('asks people if the step may have taken effect', async () => {
       const { world } = await play(subject, { answers: { a: ['failed'] } })
-      expect(world.waits[0]?.withheld.rollback).toBe('there is nothing to roll back')
+      expect(world.waits[0]?.withheld.rollback).toBe(
+        'nothing was done that could be taken back, so there is nothing to roll back',
+      )
     })
 
     test('ends the run if the step was refused', async () => {
@@ -486,7 +488,9 @@ describe('a rollback', () => {
     const inside = await play(subject, { answers: { 'g/b': ['failed'] }, decide: () => 'rollback' })
     expect(inside.world.called.slice(2)).toEqual(['g/undo/ug', 'g/b/undo/ub', 'g/a/undo/ua'])
     const refused = await play(subject, { answers: { 'g/a': ['refused'] } })
-    expect(refused.world.waits[0]?.withheld.rollback).toBe('there is nothing to roll back')
+    expect(refused.world.waits[0]?.withheld.rollback).toBe(
+      'nothing was done that could be taken back, so there is nothing to roll back',
+    )
   })
 
   test('undo steps read the values from when their step ran', async () => {

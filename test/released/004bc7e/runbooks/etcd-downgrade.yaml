@@ -1,0 +1,211 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-downgrade
+title: Take every member down one minor version of etcd, one at a time, the leader last
+description: |
+  etcd is told first, and writes its data for the lower version while every member still runs the higher one; only
+  when each says that its data is ready is the first program changed. From the beginning to the end everything can
+  be taken back: the programs of the higher version stay where they are and start in a cluster of the lower one.
+
+inputs:
+  cluster:
+    type: cluster
+    description: The cluster to take down
+  version:
+    type: string
+    pattern: '3\.[0-9]+\.[0-9]+'
+    description: The version to reach, in full, such as 3.5.35
+  soak:
+    type: duration
+    default: 10s
+    description: How long a member must stay healthy on the lower version before the next one's turn
+  maxLag:
+    type: integer
+    default: 100
+    min: 1
+    description: How many entries a member may be behind the others when it is called healthy
+
+cluster: ${{ inputs.cluster }}
+
+steps:
+  - id: before
+    name: look at every member
+    uses: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}', maxLag: '${{ inputs.maxLag }}' }
+    onFailure: fail
+
+  - name: the cluster can spare a member
+    onFailure: fail
+    assert:
+      - that: steps.before.problems.size() == 0
+        else: "${{ inputs.cluster }} is not as it should be, mend that first: ${{ steps.before.problems.join(' ') }}"
+      - that: steps.before.healthy && (steps.before.agree || steps.before.skew > 0 && !steps.before.comparable)
+        else: 'the members of ${{ inputs.cluster }} are not all healthy and of one mind.'
+      - that: steps.before.margin >= 1
+        else: '${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters, margin ${{ steps.before.margin }}). Grow it to three first.'
+
+  - id: plan
+    name: hold ${{ inputs.version }} against what is known
+    uses: etcd.downgrade.check
+    with: { cluster: '${{ inputs.cluster }}', version: '${{ inputs.version }}' }
+    onFailure: fail
+
+  - name: '${{ inputs.cluster }} can go from ${{ steps.before.version }} down to ${{ inputs.version }}'
+    onFailure: fail
+    assert:
+      - that: steps.plan.problems.size() == 0
+        else: "${{ inputs.cluster }} cannot go from ${{ steps.before.newestVersion }} down to ${{ inputs.version }}: ${{ steps.plan.problems.join(' ') }}"
+
+  - name: ask etcd itself whether it can
+    uses: etcd.downgrade
+    with: { cluster: '${{ inputs.cluster }}', action: validate, version: '${{ inputs.version }}' }
+    onFailure: fail
+
+  - id: backup
+    uses: etcd.backup
+    with: { cluster: '${{ inputs.cluster }}' }
+    onFailure: fail
+
+  # Everywhere first: a host that cannot have the version is found while nothing was changed.
+  - id: stage
+    uses: etcd.binary.stage
+    with: { cluster: '${{ inputs.cluster }}', version: '${{ inputs.version }}' }
+    onFailure: fail
+
+  - id: ready
+    name: ask etcd ${{ inputs.version }} on every host whether it takes the settings of now
+    uses: etcd.downgrade.check
+    with: { cluster: '${{ inputs.cluster }}', version: '${{ inputs.version }}' }
+    onFailure: fail
+
+  - name: '${{ inputs.version }} can run on every host'
+    onFailure: fail
+    assert:
+      - that: steps.ready.staged && steps.ready.problems.size() == 0
+        else: "${{ inputs.cluster }} cannot go to ${{ inputs.version }}: ${{ steps.ready.problems.join(' ') }} No member was touched."
+
+  - id: enable
+    name: '${{ inputs.cluster }}: let the members go down to ${{ steps.ready.clusterVersion }}'
+    uses: etcd.downgrade
+    with: { cluster: '${{ inputs.cluster }}', action: enable, version: '${{ inputs.version }}' }
+    undo:
+      - uses: etcd.downgrade
+        with: { cluster: '${{ inputs.cluster }}', action: cancel }
+      - name: '${{ inputs.cluster }} keeps to version ${{ steps.before.clusterVersion }} again'
+        gate: etcd.inspect
+        with: { cluster: '${{ inputs.cluster }}', hash: false }
+        until: gate.downgradeTo == "" && (gate.clusterVersion == steps.before.clusterVersion || steps.before.downgradeTo != "")
+        every: 200ms
+        timeout: 5m
+
+  # etcd says yes at once and writes seconds later: each member's own word is what counts.
+  - name: every member has written its data for ${{ steps.ready.clusterVersion }}
+    gate: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}', hash: false }
+    until: >-
+      gate.healthy && gate.clusterVersion == steps.ready.clusterVersion &&
+      gate.members.all(m, m.storageVersion == steps.ready.clusterVersion || m.version == inputs.version)
+    stable: 2s
+    every: 200ms
+    timeout: 5m
+
+  - id: members
+    forEach: steps.ready.order
+    as: member
+    steps:
+      - id: well
+        name: all members are healthy just before the stop
+        gate: etcd.inspect
+        with: { cluster: '${{ inputs.cluster }}', maxLag: '${{ inputs.maxLag }}', hash: false }
+        until: gate.healthy && gate.alarms.size() == 0 && gate.learners == 0
+        every: 200ms
+        timeout: 30s
+
+      # Who leads is asked anew each time, and last of all: the leadership moves by itself, too.
+      - id: now
+        name: look who leads
+        uses: etcd.inspect
+        with: { cluster: '${{ inputs.cluster }}', hash: false }
+
+      - id: leadership
+        if: steps.now.leader == member.name
+        steps:
+          - uses: etcd.leader.move
+            with: { cluster: '${{ inputs.cluster }}', from: '${{ member.name }}' }
+
+      - id: stop
+        name: '${{ member.name }}: stop etcd on ${{ member.host }}'
+        uses: service.stop
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        undo:
+          - name: '${{ member.name }}: start etcd ${{ member.version }} on ${{ member.host }} again'
+            uses: service.start
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+          - name: '${{ member.name }} is healthy on ${{ member.version }} again'
+            gate: etcd.inspect
+            with: { cluster: '${{ inputs.cluster }}', maxLag: '${{ inputs.maxLag }}', hash: false }
+            until: gate.healthy && gate.byName[member.name].version == member.version
+            stable: 2s
+            every: 200ms
+            timeout: 10m
+
+      - id: switch
+        uses: etcd.binary.switch
+        with:
+          cluster: '${{ inputs.cluster }}'
+          host: '${{ member.host }}'
+          version: '${{ inputs.version }}'
+        undo:
+          - uses: etcd.binary.restore
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+
+      - id: start
+        name: '${{ member.name }}: start etcd ${{ inputs.version }} on ${{ member.host }}'
+        uses: service.start
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+        undo:
+          - uses: service.stop
+            with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}' }
+
+      - id: joined
+        name: '${{ member.name }} is healthy on ${{ inputs.version }}, and stays so'
+        gate: etcd.inspect
+        with: { cluster: '${{ inputs.cluster }}', maxLag: '${{ inputs.maxLag }}' }
+        until: >-
+          gate.healthy && gate.clusterId == steps.before.clusterId &&
+          gate.byName[member.name].id == member.id && gate.byName[member.name].version == inputs.version &&
+          (gate.agree || gate.skew > 0 && !gate.comparable) && gate.alarms.size() == 0
+        stable: ${{ inputs.soak }}
+        every: 500ms
+        timeout: 10m
+        else: '${{ member.name }} did not become healthy on ${{ inputs.version }}'
+
+  - name: '${{ inputs.cluster }} keeps to version ${{ steps.ready.clusterVersion }}, and the downgrade is over'
+    gate: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}', hash: false }
+    until: >-
+      gate.clusterVersion == steps.ready.clusterVersion && gate.downgradeTo == "" &&
+      gate.members.all(m, m.version == inputs.version)
+    every: 200ms
+    timeout: 5m
+
+  - name: all members hold the same data
+    gate: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}', maxLag: '${{ inputs.maxLag }}' }
+    until: gate.healthy && gate.agree && gate.comparable && gate.learners == 0 && gate.problems.size() == 0
+    every: 500ms
+    timeout: 2m
+
+  - id: after
+    name: look at every member once more
+    uses: etcd.inspect
+    with: { cluster: '${{ inputs.cluster }}' }
+
+outputs:
+  from: '${{ steps.before.newestVersion }}'
+  to: '${{ steps.after.version }}'
+  clusterVersion: '${{ steps.after.clusterVersion }}'
+  storageVersion: '${{ steps.after.storageVersion }}'
+  agree: '${{ steps.after.agree }}'
+  backup: '${{ steps.backup.path }}'
+  backupHost: '${{ steps.backup.host }}'
