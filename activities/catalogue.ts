@@ -23,6 +23,7 @@ import { bootstrapStart } from './etcd/bootstrap/start.ts'
 import { bootstrapStop } from './etcd/bootstrap/stop.ts'
 import { bootstrapUnit, bootstrapUnitRemove } from './etcd/bootstrap/unit.ts'
 import { clusterInspect } from './custom/cluster-inspect.ts'
+import { fileRestore, fileWrite } from './custom/file-write.ts'
 import { hostRunChange, hostRunDisrupt, hostRunRead } from './custom/host-run.ts'
 import { httpRequestChange, httpRequestRead } from './custom/http-request.ts'
 import { activate, deactivate, restore, setAside } from './etcd/data/actions.ts'
@@ -92,6 +93,8 @@ const all: readonly Action[] = [
   hostRunRead,
   hostRunChange,
   hostRunDisrupt,
+  fileWrite,
+  fileRestore,
   inspect,
   destinationCheck,
   keysCount,

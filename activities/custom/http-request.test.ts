@@ -59,6 +59,19 @@ test('sends JSON with a secret header, and reads a typed answer', async () => {
   })
 })
 
+test.each<[path: string, query: object, url: string]>([
+  ['/q', { mount: '/mnt/a&b #1+ö', 'a=b': '' }, '/q?mount=%2Fmnt%2Fa%26b%20%231%2B%C3%B6&a%3Db='],
+  ['/q?x=a+b#part', { x: [1, true], none: [] }, '/q?x=a+b&x=1&x=true'],
+  ['/q?', {}, '/q'],
+])('adds a query to %s', async (path, query, url) => {
+  await Promise.all([read(path, { query }), change(path, { query })])
+  expect(seen.slice(-2)).toMatchObject([{ url }, { url }])
+})
+
+test('refuses a query that is too long', () => {
+  expect(() => read('/q', { query: { x: '/'.repeat(6000) } })).toThrow(/query: must have at most 16 KiB/)
+})
+
 test('a read follows a redirect, but takes its headers to no other server', async () => {
   const { returned } = (await read('/moved', {
     headers: { 'x-token': 'abc' },

@@ -10,8 +10,23 @@ import { addressAllowed, headerSecretsReadable, otherSideAgrees, returnsValid } 
 
 const header = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/)
 
+const queryValue = z.union([z.string(), z.number(), z.boolean()])
+const querySchema = z.record(z.string().min(1), z.union([queryValue, z.array(queryValue)]))
+type Query = z.output<typeof querySchema>
+
+const longestQuery = 16 * 1024
+
 const shared = {
   url: z.string().describe('The address, with http:// or https://'),
+  query: querySchema
+    .refine(
+      (query) => encodeQuery(query).length <= longestQuery,
+      'must have at most 16 KiB when it is encoded',
+    )
+    .optional()
+    .describe(
+      'Parameters by name, which are encoded and added to those in the URL. A list repeats the name. At most 16 KiB',
+    ),
   headers: z.record(header, z.string()).optional().describe('Headers by name'),
   secretHeaders: z
     .record(header, z.string().regex(/^(env|file):.+/))
@@ -87,9 +102,11 @@ async function send(
       async ([name, source]) => [name, await requireSecret(source, `header ${name}`)] as const,
     ),
   )
+  const query = encodeQuery(asked.query ?? {})
   const answer = await context.http({
     method,
-    url,
+    url: withQuery(url, query),
+    shownQuery: query,
     headers: {
       ...(json !== undefined && { 'content-type': 'application/json' }),
       ...headers,
@@ -109,6 +126,22 @@ async function send(
       `${host} answered ${answer.status}, but the answer cannot be used: ${error.message}.`,
     )
   }
+}
+
+/** A blank becomes `%20`, because only forms read `+` as one. Source: URL Standard, "application/x-www-form-urlencoded". */
+function encodeQuery(query: Query): string {
+  const pairs = Object.entries(query).flatMap(([name, values]) =>
+    [values].flat().map((value): [string, string] => [name, String(value)]),
+  )
+  return new URLSearchParams(pairs).toString().replaceAll('+', '%20')
+}
+
+/** Leaves an invalid URL as it is, for the client to refuse. */
+function withQuery(url: string, query: string): string {
+  if (query === '' || !URL.canParse(url)) return url
+  const whole = new URL(url)
+  whole.search = whole.search === '' ? query : `${whole.search}&${query}`
+  return whole.href
 }
 
 /**

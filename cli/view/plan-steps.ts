@@ -3,7 +3,7 @@ import { groupKinds } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedChange, PlannedStep } from '../../workflows/contract/plan.ts'
 import { indentOf, type StepColumns, type StepRow, stepRow } from './step-row.ts'
-import { hanging, styled } from './terminal.ts'
+import { fitted, hanging, styled } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
 
 /** Returns a planned step: a line, and below it the commands and the undo steps. */
@@ -14,7 +14,11 @@ export function planStepLines(step: PlannedStep, plan: Plan, options: LineOption
   return [
     stepRow({ depth, mark: markFor(step, plan), summary, isDim: false, notes }, planColumns, options),
     ...detailsOf(step, plan)
-      .flatMap((detail) => hanging(detail, options.columns, below, below.length + 2))
+      .flatMap((detail) =>
+        typeof detail === 'string'
+          ? hanging(detail, options.columns, below, below.length + 2)
+          : [fitted(`${below}  ${detail.line}`, options.columns)],
+      )
       .map((line) => styled(line, 'dim', options.colour)),
   ]
 }
@@ -58,19 +62,25 @@ function notesOf(step: PlannedStep): readonly string[] {
 }
 
 /** A step's answer is shown only if the run will get the same. The reason of a refusal is the verdict of the plan. */
-function detailsOf(step: PlannedStep, plan: Plan): readonly string[] {
+function detailsOf(step: PlannedStep, plan: Plan): readonly (string | LineOfFile)[] {
   const { gate, preview, said, certainty, noReturn, undo = [] } = step
   const changes = preview === undefined || preview.there ? [] : preview.changes
   const isSaid = said !== undefined && certainty === 'sure' && gate?.holds !== true && !isRefused(step, plan)
   return [
     ...(gate === undefined ? [] : [gateText(gate)]),
     ...(isSaid ? [said] : []),
-    ...changes.map(changeText),
+    ...changes.flatMap((change) => [changeText(change), ...differenceOf(change)]),
     ...(changes.length > 0 && preview?.complete === false ? ['more changes follow, depending on these'] : []),
     ...(undo.length === 0 ? [] : [`undo: ${undo.join('; ')}`]),
     ...(noReturn === undefined ? [] : ['no way back after this step']),
   ]
 }
+
+/** It keeps its blanks, and is not wrapped. */
+type LineOfFile = { readonly line: string }
+
+const differenceOf = (change: PlannedChange): readonly LineOfFile[] =>
+  change.kind === 'edit' ? change.difference.map((line) => ({ line: line.replace(/[\s\p{C}]/gu, ' ') })) : []
 
 function gateText({ stableMs = 0, timeoutMs }: NonNullable<PlannedStep['gate']>): string {
   return `waits at most ${elapsed(timeoutMs)}${stableMs > 0 ? `; it must hold for ${elapsed(stableMs)}` : ''}`
@@ -84,6 +94,8 @@ function changeText(change: PlannedChange): string {
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':
       return `on the worker: write ${change.path}`
+    case 'edit':
+      return `on ${change.host}: write ${change.path}`
     case 'transfer':
       return `to ${change.host}: ${change.what}`
   }

@@ -3,7 +3,7 @@ import { argvText } from '../../dsl/util/argv-text.ts'
 import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
 import { roomIn, table } from './table.ts'
 import { hanging, plainLine, styled, type Terminal } from './terminal.ts'
-import { textDifference } from './text-difference.ts'
+import { textDifference } from '../../activities/common/text-difference.ts'
 
 /** Shows what was found: the members, each value with its source, and what a person should know. */
 export function showDiscovery(terminal: Terminal, { found, values, remarks }: Discovery): void {

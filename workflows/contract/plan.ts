@@ -163,6 +163,13 @@ export type PlannedChange =
   | { readonly kind: 'call'; readonly host: string; readonly call: string; readonly request: Json }
   /** A file of the worker, such as the inventory. */
   | { readonly kind: 'file'; readonly path: string }
+  /** A file on a host. A line of `difference` that begins with `+` is added, and one with `-` is removed. */
+  | {
+      readonly kind: 'edit'
+      readonly host: string
+      readonly path: string
+      readonly difference: readonly string[]
+    }
   /** Data that is copied to a host. */
   | { readonly kind: 'transfer'; readonly host: string; readonly what: string }
 

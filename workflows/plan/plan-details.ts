@@ -121,10 +121,15 @@ function changes(step: PlannedStep): readonly string[] {
   if (preview === undefined || preview.there) return []
   const { changes: all } = preview
   const said = [
-    ...all.slice(0, mostChanges).map(changed),
+    ...all.slice(0, mostChanges).flatMap((change) => [changed(change), ...differenceOf(change)]),
     ...(all.length > mostChanges ? [`${all.length - mostChanges} more`] : []),
   ]
   return said.map((text) => `${indent(step, 2)}${codeSpan(text, commandText)}`)
+}
+
+function differenceOf(change: PlannedChange): readonly string[] {
+  const all = change.kind === 'edit' ? change.difference.filter((text) => !text.startsWith(' ')) : []
+  return all.length > mostChanges ? [...all.slice(0, mostChanges), '…'] : all
 }
 
 function changed(change: PlannedChange): string {
@@ -135,6 +140,8 @@ function changed(change: PlannedChange): string {
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':
       return `on the worker: write ${change.path}`
+    case 'edit':
+      return `on ${change.host}: write ${change.path}`
     case 'transfer':
       return `to ${change.host}: ${change.what}`
   }

@@ -9,6 +9,8 @@ import type { Allowed } from './allowed.ts'
 export interface HttpRequest {
   readonly method: string
   readonly url: string
+  /** The part of the URL's query that a plan shows. The rest may contain secrets. */
+  readonly shownQuery?: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
   /** The request changes nothing. A plan sends only such requests, and only they follow redirects. */

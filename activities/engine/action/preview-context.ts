@@ -62,7 +62,8 @@ export function previewHost(host: RemoteHost, record: ChangeRecord): RemoteHost 
     readFrom: host,
     exec: async (asked) => (asked.reads === true ? host.exec(asked) : stopAt(record, command(asked))),
     job: async (_key, asked) => {
-      record.note(command({ ...asked, privileged: true }))
+      const { edits } = asked
+      record.note(edits ? { kind: 'edit', host: name, ...edits } : command({ ...asked, privileged: true }))
       return notDone
     },
     refuseTransfer: (what) => stopAt(record, { kind: 'transfer', host: name, what }),
@@ -106,9 +107,10 @@ export function previewElsewhere(
 
 /** Notes a request that would change something. Its headers can contain secrets. */
 export async function previewHttp(
-  { method, url, body = '' }: HttpRequest,
+  { method, url, shownQuery, body = '' }: HttpRequest,
   record: ChangeRecord,
 ): Promise<never> {
   const { host, origin, pathname } = new URL(url)
-  return stopAt(record, { kind: 'call', host, call: `${method} ${origin}${pathname}`, request: body })
+  const call = `${method} ${origin}${pathname}${shownQuery ? `?${shownQuery}` : ''}`
+  return stopAt(record, { kind: 'call', host, call, request: body })
 }

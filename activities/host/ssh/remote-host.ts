@@ -27,6 +27,8 @@ export interface RemoteCommand {
   readonly argv: readonly string[]
   /** The command as a plan shows it, without the programs that run it. */
   readonly shown?: readonly string[]
+  /** The command writes a file. A plan shows these lines in place of the command. */
+  readonly edits?: { readonly path: string; readonly difference: readonly string[] }
   readonly stdin?: string
   /**
    * For `exec`: the command changes nothing at all and creates no temporary file. A plan runs only commands with this

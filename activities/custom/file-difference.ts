@@ -1,0 +1,64 @@
+import { secrets } from '../common/redact/secrets.ts'
+import { textDifference } from '../common/text-difference.ts'
+import { type PresentFile, sha256Of } from './file-state.ts'
+
+export interface WantedFile {
+  readonly content: string
+  readonly mode?: string | undefined
+  readonly owner?: string | undefined
+}
+
+const mostLines = 60
+const longestLine = 200
+
+/** Returns the lines in which a plan shows how a file would change. There are none if it is as wanted. Pure. */
+export function fileDifference(file: PresentFile | undefined, wanted: WantedFile): readonly string[] {
+  const all = [...rightsDifference(file, wanted), ...contentDifference(file, wanted.content)]
+  const shown = all
+    .slice(0, mostLines)
+    .map((line) =>
+      line.length > longestLine ? `${line.slice(0, longestLine).replace(/\p{Cs}$/u, '')}…` : line,
+    )
+  return all.length > mostLines ? [...shown, `… ${all.length - mostLines} more lines`] : shown
+}
+
+function rightsDifference(file: PresentFile | undefined, { mode, owner }: WantedFile): readonly string[] {
+  if (file === undefined)
+    return [`create it with mode ${mode ?? '0644'}${owner === undefined ? '' : ` and owner ${owner}`}`]
+  const [user, group] = owner?.split(':') ?? []
+  const isOwned =
+    (user === undefined || file.user.includes(user)) && (group === undefined || file.group.includes(group))
+  const hasMode = mode === undefined || Number.parseInt(mode, 8) === file.mode
+  return [
+    ...(hasMode ? [] : [`mode ${file.mode.toString(8).padStart(4, '0')} becomes ${mode}`]),
+    ...(isOwned ? [] : [`owner ${file.user[0]}:${file.group[0]} becomes ${owner}`]),
+  ]
+}
+
+function contentDifference(file: PresentFile | undefined, content: string): readonly string[] {
+  if (file?.sha256 === sha256Of(content)) return []
+  const after = secrets.text(content)
+  if (file === undefined) return added(after)
+  if (file.text === undefined)
+    return ['replace a file that is too long to compare or not text', ...added(after)]
+  const lines = textDifference(secrets.text(file.text), after)
+  if (lines.length === 0) return ['change a secret']
+  if ((file.mode & readableByAll) !== 0) return lines.map(([mark, line]) => `${mark} ${line}`)
+  const removed = lines.filter(([mark]) => mark === '-').length
+  return [
+    ...(removed === 0
+      ? []
+      : [`lines to remove: ${removed} (hidden, because not everybody may read the file)`]),
+    ...lines.filter(([mark]) => mark === '+').map(([, line]) => `+ ${line}`),
+  ]
+}
+
+const readableByAll = 0o004
+
+const added = (text: string): readonly string[] =>
+  text === ''
+    ? []
+    : text
+        .replace(/\n$/, '')
+        .split('\n')
+        .map((line) => `+ ${line}`)

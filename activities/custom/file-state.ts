@@ -1,0 +1,68 @@
+import { createHash } from 'node:crypto'
+import { ActionError } from '../common/failure.ts'
+import { shellScript } from '../common/shell-script.ts'
+import type { ActionContext } from '../engine/action/action.ts'
+import { whyFailed } from '../host/ssh/remote-host.ts'
+
+/** The most bytes that `file.write` writes, and that a plan compares. */
+export const longestFile = 256 * 1024
+
+export interface FileAddress {
+  readonly host: string
+  readonly path: string
+}
+
+export interface PresentFile {
+  readonly sha256: string
+  readonly mode: number
+  /** The name and the number. */
+  readonly user: readonly string[]
+  readonly group: readonly string[]
+  /** Missing if the file is too long, or is not text. */
+  readonly text?: string
+}
+
+export interface FileState {
+  /** `other`: a directory, a device, or a link that leads nowhere. */
+  readonly file: PresentFile | 'none' | 'other'
+  readonly writtenByRun: boolean
+  readonly writtenByStep: boolean
+}
+
+export const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex')
+
+/** The former file is not kept beside the file, because many programs read every file of a directory. */
+export const keptDirectory = ({ host, path }: FileAddress, context: ActionContext): string =>
+  `${context.host(host).workDir}/files/${context.run.key}/${sha256Of(`${host} ${path}`).slice(0, 16)}`
+
+export const stepMark = ({ step }: ActionContext): string => `step-${sha256Of(step).slice(0, 16)}`
+
+/** Throws `ActionError` if the file cannot be read. */
+export async function readFileState(place: FileAddress, context: ActionContext): Promise<FileState> {
+  const { host, path } = place
+  const words = [path, keptDirectory(place, context), stepMark(context), String(longestFile)]
+  const argv = ['sh', '-c', script, 'look', ...words]
+  const ran = await context.host(host).exec({ argv, reads: true, privileged: true, prints: 'data' })
+  const [head = '', facts = '', ...lines] = ran.stdout.split('\n')
+  const [is, byRun, byStep] = head.split(' ')
+  if (ran.code !== 0 || (is !== 'file' && is !== 'none' && is !== 'other'))
+    throw new ActionError(`${path} on ${host} could not be read: ${whyFailed(ran)}.`)
+  return {
+    file: is === 'file' ? presentFile(facts, lines.join('\n')) : is,
+    writtenByRun: byRun === 'yes',
+    writtenByStep: byStep === 'yes',
+  }
+}
+
+function presentFile(facts: string, text: string): PresentFile {
+  const [sha256 = '', , mode = '', user = '', group = '', uid = '', gid = ''] = facts.split('/')
+  return {
+    sha256,
+    mode: Number.parseInt(mode, 8),
+    user: [user, uid],
+    group: [group, gid],
+    ...(sha256Of(text) === sha256 && !text.includes('\0') && { text }),
+  }
+}
+
+const script = shellScript('custom/file-look.sh')
