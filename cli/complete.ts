@@ -81,9 +81,18 @@ const noFlags: Flags = { text: () => undefined, texts: () => [], on: () => false
 const runbookNames = async (environment: Environment): Promise<readonly string[]> =>
   (await loadLocalRunbook('', environment)).names
 
-async function clustersIn(environment: Environment) {
+async function inventoryIn(environment: Environment) {
   const { loadInventory } = await import('../worker/inventory.ts')
-  return (await loadInventory(inventoryFile(undefined, environment))).clusters
+  return loadInventory(inventoryFile(undefined, environment))
+}
+
+const clustersIn = async (environment: Environment) => (await inventoryIn(environment)).clusters
+
+/** Continues a selection of hosts after its last comma. */
+async function selectionWords(begun: string, environment: Environment): Promise<readonly string[]> {
+  const { hosts, groups = {} } = await inventoryIn(environment)
+  const before = begun.slice(0, Math.max(begun.indexOf('='), begun.lastIndexOf(',')) + 1)
+  return [...Object.keys(groups), ...Object.keys(hosts)].map((name) => `${before}${name}`)
 }
 
 /** `NAME=`, or `NAME=VALUE` once the name is typed. */
@@ -101,6 +110,7 @@ async function inputWords(
       .map((name) => `${name}=`)
   const [name = ''] = begun.split('=')
   const { type, values = type === 'boolean' ? ['true', 'false'] : [] } = inputs[name] ?? {}
+  if (type === 'hosts') return selectionWords(begun, environment)
   const clusters = type === 'member' || type === 'host' ? Object.values(await clustersIn(environment)) : []
   const chosen = clusters.filter((one) => one.name === cluster)
   const names = (chosen.length > 0 ? chosen : clusters).flatMap(({ members, spares }) =>

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
 import { InputError } from '../activities/common/failure.ts'
-import { fits } from '../dsl/inventory/select-clusters.ts'
+import { fits } from '../dsl/util/wildcard.ts'
 import { mapValues } from '../dsl/util/json.ts'
 import { checkShape } from '../dsl/yaml/check-shape.ts'
 import { readYaml } from '../dsl/yaml/read-yaml.ts'

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeRun, listRuns, type RunSummary } from '../../client/run.ts'
-import { fits } from '../../dsl/inventory/select-clusters.ts'
+import { fits } from '../../dsl/util/wildcard.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
 import type { Follower } from './follow.ts'

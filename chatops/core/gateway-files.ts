@@ -7,7 +7,7 @@ export interface GatewayFiles {
   /** The runbooks without errors, by name. */
   programs(): Promise<ReadonlyMap<string, Program>>
   /** Undefined when the gateway has no inventory. Then only the worker checks names. */
-  inventory(): Promise<Pick<Inventory, 'clusters' | 'hosts'> | undefined>
+  inventory(): Promise<Pick<Inventory, 'clusters' | 'groups' | 'hosts'> | undefined>
   /** Throws when the policy cannot be read, and the request is refused. */
   policy(): Promise<Policy>
 }

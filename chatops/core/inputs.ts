@@ -1,5 +1,6 @@
 import type { Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import { selectable } from '../../dsl/program/select-hosts.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
 import { type Line, linesOf, type Message, text, title } from '../message/message.ts'
@@ -21,14 +22,19 @@ export const missingInputs = ({ inputs }: Program, given: Inputs): readonly stri
 export const fieldsOf = (program: Program, given: Inputs, inventory: Inventory): readonly Field[] =>
   Object.entries(program.inputs).map(([name, spec]) => ({
     name,
-    hint: spec.description,
+    hint: [spec.description, ...selectionHint(spec, inventory)].filter(Boolean).join(' · '),
     required: isRequired(spec),
     value: given[name] ?? defaultText(spec),
     options: optionsOf(spec, given, inventory),
   }))
 
-function defaultText({ default: preset }: InputSpec): string | undefined {
+/** Hosts are typed, because a list of options would allow only one. */
+const selectionHint = ({ type }: InputSpec, inventory: Inventory): readonly string[] =>
+  type === 'hosts' && inventory !== undefined ? [`With commas between them, ${selectable(inventory)}.`] : []
+
+function defaultText({ type, default: preset }: InputSpec): string | undefined {
   if (preset === undefined || preset === null) return undefined
+  if (type === 'hosts' && Array.isArray(preset)) return preset.join(',')
   return typeof preset === 'string' ? preset : JSON.stringify(preset)
 }
 
@@ -40,13 +46,15 @@ export function inputMessage(program: Program, name: string, given: Inputs, inve
     spec?.type === 'host' ? (own(inventory?.clusters ?? {}, given['cluster'] ?? '')?.spares ?? []) : []
   const others = options.filter((option) => !free.includes(option))
   // For an input "to" of the type host, "which host?" is clearer than "which to?".
-  const wanted = spec !== undefined && ['cluster', 'host', 'member'].includes(spec.type) ? spec.type : name
+  const wanted =
+    spec !== undefined && ['cluster', 'host', 'hosts', 'member'].includes(spec.type) ? spec.type : name
   return {
     lines: linesOf(
       title(`${program.title}: which ${wanted}?`),
       text({ kind: 'strong', text: name }, spec?.description ? `: ${spec.description}` : ''),
       free.length > 0 && optionsLine('Free: ', free),
       others.length > 0 && optionsLine(free.length > 0 ? 'In use: ' : 'One of ', others),
+      ...(spec === undefined ? [] : selectionHint(spec, inventory)).map((hint) => text(hint)),
       text('Answer in this thread, or say "cancel".'),
     ),
   }

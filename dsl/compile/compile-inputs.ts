@@ -61,7 +61,14 @@ function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): voi
     complain(compiler, childOf(node, 'pattern')?.range ?? node.range, { code: 'PATTERN', message })
 }
 
-const typesWithBounds = new Set<InputSpec['type']>(['string', 'integer', 'duration', 'bytes', 'list'])
+const typesWithBounds = new Set<InputSpec['type']>([
+  'string',
+  'integer',
+  'duration',
+  'bytes',
+  'list',
+  'hosts',
+])
 
 function bound(
   compiler: Compiler,

@@ -13,7 +13,9 @@ export const inputSchema = z.strictObject({
   default: z.unknown().describe('The value if the input is not given.').optional(),
   pattern: z.string().describe('A regular expression that the whole string must match.').optional(),
   min: numberOrText
-    .describe('The minimum of a number, duration or size, or the minimum length of a string or list.')
+    .describe(
+      'The minimum of a number, duration or size, or the minimum length of a string or list. For hosts the default is 1.',
+    )
     .optional(),
   max: numberOrText.describe('The maximum, as for `min`.').optional(),
   values: z.array(z.string()).min(1).describe('The values of an enum.').optional(),

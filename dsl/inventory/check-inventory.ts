@@ -30,6 +30,7 @@ export function checkInventory(
   const check: Check = { source, root, inventory, problems: [] }
   checkAddresses(check)
   checkVia(check)
+  for (const [name, hosts] of Object.entries(inventory.groups)) checkGroup(check, name, hosts)
   for (const [name, cluster] of Object.entries(inventory.clusters)) checkCluster(check, name, cluster)
   if (check.problems.length === 0) checkEndpoints(check)
   return check.problems
@@ -100,6 +101,26 @@ function circles(from: string, viaOf: (name: string) => string | undefined): boo
     seen.add(name)
   }
   return false
+}
+
+function checkGroup(check: Check, name: string, hosts: readonly string[]): void {
+  const { inventory } = check
+  if (Object.hasOwn(inventory.hosts, name)) {
+    const message = `"${name}" is the name of a host. A selection could mean either, so rename the group.`
+    complainAtKey(check, ['groups', name], { code: 'NAME_TAKEN', message })
+  }
+  const seen = new Set<string>()
+  hosts.forEach((host, index) => {
+    const path = ['groups', name, index]
+    if (seen.has(host))
+      complain(check, path, { code: 'HOST_TWICE', message: `The group already lists "${host}".` })
+    else if (!Object.hasOwn(inventory.hosts, host))
+      complain(check, path, {
+        ...unknownHost(check, host),
+        ...(Object.hasOwn(inventory.groups, host) && { hint: 'A group lists hosts, not other groups.' }),
+      })
+    seen.add(host)
+  })
 }
 
 function checkCluster(check: Check, name: string, cluster: ClusterSource): void {

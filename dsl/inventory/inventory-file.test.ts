@@ -301,3 +301,33 @@ test.each<[string, string, readonly string[]]>([
     expect(findings(text).map((finding) => finding.split(' ')[0])).toEqual(expected)
   }
 })
+
+const withoutCluster = `inventory: 1
+hosts:
+  w1: { address: 10.0.0.1, labels: { role: web }, vars: { port: 80, paths: [/a], tls: { on: true } } }
+  w2: { address: 10.0.0.2 }
+groups:
+  web: [w2, w1]
+`
+
+test('an inventory needs no cluster, and has groups, labels and variables', () => {
+  expect(inventory(withoutCluster)).toMatchObject({
+    hosts: { w1: { labels: { role: 'web' }, vars: { port: 80, paths: ['/a'], tls: { on: true } } } },
+    groups: { web: ['w2', 'w1'] },
+    clusters: {},
+  })
+  const { clusters } = inventory(good.replace('    spares', '    vars: { owner: ada }\n    spares'))
+  expect(clusters['demo']?.vars).toEqual({ owner: 'ada' })
+})
+
+test.each([
+  ['[w2, w1]', '[w2, w3]', 'There is no host "w3"'],
+  ['[w2, w1]', '[w2, w2]', 'The group already lists "w2"'],
+  ['[w2, w1]', '[w2]\n  all: [web]', 'A group lists hosts, not other groups'],
+  ['web: [', 'w1: [', '"w1" is the name of a host'],
+  ['port: 80', 'http-port: 80', 'A variable has only letters'],
+  ['port: 80', `port: ${'x'.repeat(17_000)}`, 'at most 16384 characters'],
+])('a mistake in groups or variables is named (%#)', (right, wrong, message) => {
+  const result = read(withoutCluster.replace(right, wrong))
+  expect(result.ok ? '' : printProblems(result.problems, new Map())).toContain(message)
+})

@@ -56,6 +56,7 @@ function inventoryFrom(file: string, source: InventorySource, resolve: Resolve):
   return {
     file,
     hosts: mapValues(source.hosts, (host, name) => hostFrom(source, name, host, resolve)),
+    ...(Object.keys(source.groups).length > 0 && { groups: source.groups }),
     clusters: mapValues(source.clusters, (cluster, name) => clusterFrom(source, name, cluster, resolve)),
   }
 }
@@ -65,6 +66,8 @@ function hostFrom(source: InventorySource, name: string, host: HostSource, resol
   return {
     name,
     address: bareAddress(host.address),
+    ...(host.labels && { labels: host.labels }),
+    ...(host.vars && { vars: host.vars }),
     ssh: sshFrom({ ...withoutItself(defaults.ssh, name), ...host.ssh }, resolve),
     workDir: workDirOf(source, name),
   }
@@ -110,10 +113,11 @@ function clusterFrom(
   const layouts = (runsEtcd(cluster) ? hosts : []).map(
     (host) => [host, etcdLayout(source, cluster, host)] as const,
   )
-  const { labels, kind, tls, auth, binaries, backup, probe, after } = cluster
+  const { labels, vars, kind, tls, auth, binaries, backup, probe, after } = cluster
   return {
     name,
     ...(labels && { labels }),
+    ...(vars && { vars }),
     ...(!runsEtcd(cluster) && kind !== undefined && { kind }),
     members: cluster.members,
     spares: cluster.spares,

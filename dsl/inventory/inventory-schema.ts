@@ -11,6 +11,25 @@ const named = z
   .string()
   .regex(validName, { error: 'A name can have only letters, digits, ".", "_" and "-".' })
 
+const labels = z.record(named, named)
+
+/** An action gets the variables of its host and its cluster in one variable of its environment. */
+const maxVarsLength = 16_384
+
+const vars = z
+  .record(
+    z.string().regex(/^[A-Za-z_]\w*$/, {
+      error: 'A variable has only letters, digits and "_", and does not begin with a digit.',
+    }),
+    z.unknown().pipe(z.json()),
+  )
+  .refine((values) => JSON.stringify(values).length <= maxVarsLength, {
+    error: `The variables of a host or cluster may have at most ${maxVarsLength} characters as JSON.`,
+  })
+  .describe(
+    'Values of your own, for expressions and your actions. Runs and the record keep them: for a secret write env:NAME or file:PATH.',
+  )
+
 const ssh = z.strictObject({
   user: z.string().min(1).optional(),
   port: port.optional(),
@@ -179,20 +198,24 @@ export const inventorySchema = z.strictObject({
       named,
       z.strictObject({
         address: z.string().min(1).describe('The host name or IP address, for SSH and by default for etcd.'),
+        labels: labels.describe('Labels by which an input selects hosts: "role: web".').optional(),
+        vars: vars.optional(),
         ssh: ssh.optional(),
         workDir: absolute.describe('The directory for jobs and backups on the host.').optional(),
         etcd: etcd.optional(),
       }),
     )
     .describe('All hosts, by the names that runbooks use.'),
+  groups: z
+    .record(named, z.array(z.string()))
+    .describe('Lists of hosts, by the names that inputs and expressions use.')
+    .default({}),
   clusters: z
     .record(
       named,
       z.strictObject({
-        labels: z
-          .record(named, named)
-          .describe('Labels by which a fleet selects clusters: "env: prod".')
-          .optional(),
+        labels: labels.describe('Labels by which a fleet selects clusters: "env: prod".').optional(),
+        vars: vars.optional(),
         kind: z
           .string()
           .regex(/^[a-z][a-z0-9-]*$/, {
@@ -228,7 +251,8 @@ export const inventorySchema = z.strictObject({
         after: after.optional(),
       }),
     )
-    .describe('All clusters, by the names that runbooks use.'),
+    .describe('All clusters, by the names that runbooks use.')
+    .default({}),
 })
 
 export type InventorySource = z.output<typeof inventorySchema>

@@ -1,4 +1,5 @@
 import { bracketed } from '../util/address.ts'
+import type { Values } from '../util/json.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 
@@ -21,6 +22,9 @@ export interface SshSettings {
 export interface Host {
   readonly name: string
   readonly address: string
+  /** Labels by which an input selects hosts: `role: web`. */
+  readonly labels?: Readonly<Record<string, string>>
+  readonly vars?: Values
   readonly ssh: SshSettings
   /** The directory for jobs and backups on the host. */
   readonly workDir: string
@@ -173,6 +177,7 @@ export interface Cluster {
   readonly name: string
   /** Labels by which a fleet selects clusters: `env: prod`. */
   readonly labels?: Readonly<Record<string, string>>
+  readonly vars?: Values
   /** What the cluster runs. etcd if it is left out. */
   readonly kind?: string
   /** Host names by member name. */
@@ -198,6 +203,8 @@ export interface Cluster {
 export interface Inventory {
   readonly file: string
   readonly hosts: Readonly<Record<string, Host>>
+  /** Host names by group. Left out if there are no groups. */
+  readonly groups?: Readonly<Record<string, readonly string[]>>
   readonly clusters: Readonly<Record<string, Cluster>>
 }
 

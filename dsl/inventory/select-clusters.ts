@@ -1,5 +1,6 @@
 import type { Cluster } from './inventory.ts'
 import { listed, suggest } from '../util/near.ts'
+import { fits } from '../util/wildcard.ts'
 
 type Clusters = Readonly<Record<string, Pick<Cluster, 'labels'>>>
 
@@ -42,22 +43,6 @@ function matches(part: string, name: string, labels: Readonly<Record<string, str
   if (at < 0) return fits(part, name)
   const value = labels[part.slice(0, at).trim()]
   return value !== undefined && fits(part.slice(at + 1).trim(), value)
-}
-
-/** Matches a pattern in which `*` stands for any number of characters. */
-export function fits(pattern: string, text: string): boolean {
-  const [first = '', ...others] = pattern.split('*')
-  if (others.length === 0) return pattern === text
-  const last = others.pop() ?? ''
-  if (!text.startsWith(first) || !text.endsWith(last) || text.length < first.length + last.length)
-    return false
-  let rest = text.slice(first.length, text.length - last.length)
-  for (const piece of others) {
-    const at = rest.indexOf(piece)
-    if (at < 0) return false
-    rest = rest.slice(at + piece.length)
-  }
-  return true
 }
 
 function noMatch(term: string, clusters: Clusters): string {

@@ -2,7 +2,7 @@ import { listed } from '../util/near.ts'
 import type { ChatAbility } from './chat-grant.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
-import { fits } from '../inventory/select-clusters.ts'
+import { fits } from '../util/wildcard.ts'
 
 /**
  * Explains why a person lacks a permission in chat rooms. Undefined if they have it. Without a `cluster`, the

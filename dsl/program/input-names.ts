@@ -1,6 +1,7 @@
 import type { Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
 import type { InputSpec, InputType } from './input-spec.ts'
+import type { SelectableHosts } from './select-hosts.ts'
 
 export type InputSpecs = Readonly<Record<string, InputSpec>>
 
@@ -11,8 +12,7 @@ export interface InputProblem {
 }
 
 /** The names that inputs may refer to. An `Inventory` has them. */
-export interface KnownNames {
-  readonly hosts: Readonly<Record<string, unknown>>
+export interface KnownNames extends SelectableHosts {
   readonly clusters: Readonly<Record<string, { readonly members: Readonly<Record<string, string>> }>>
 }
 

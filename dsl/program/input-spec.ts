@@ -11,6 +11,7 @@ export const inputTypes = [
   'cluster',
   'member',
   'host',
+  'hosts',
   'snapshot',
   'secret',
 ] as const
@@ -19,14 +20,14 @@ export type InputType = (typeof inputTypes)[number]
 
 /**
  * The declaration of an input. Checked values have these types: a duration is a number of milliseconds; a size is a
- * number of bytes; `cluster`, `member` and `host` are names in the inventory; a secret is a reference (`env:NAME` or
- * `file:PATH`).
+ * number of bytes; `cluster`, `member` and `host` are names in the inventory; `hosts` is a list of such
+ * names; a secret is a reference (`env:NAME` or `file:PATH`).
  */
 export interface InputSpec {
   readonly type: InputType
   readonly description: string
   readonly required: boolean
-  /** The checked value: milliseconds for a duration. */
+  /** The checked value: milliseconds for a duration. For `hosts`, the terms of the selection. */
   readonly default?: Json
   readonly pattern?: string
   /** In milliseconds, bytes, items or characters, depending on the type. */

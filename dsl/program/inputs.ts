@@ -3,6 +3,7 @@ import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } fro
 import { isRecord, own, type Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
 import type { InputSpec } from './input-spec.ts'
+import { selectable, type SelectableHosts, selectHosts } from './select-hosts.ts'
 
 export type CheckedInputs =
   | { readonly ok: true; readonly value: Readonly<Record<string, Json>> }
@@ -12,14 +13,22 @@ export type CheckedInputs =
  * Checks the inputs of a run and converts them to the values that expressions see. Durations become milliseconds and
  * sizes become bytes. Numbers, booleans and lists may be strings, as on a command line. Missing inputs get their
  * default, or null if they are optional. If an inventory is given, the names of clusters, members and hosts must
- * exist in it. Reports all problems at once.
+ * exist in it. A selection of hosts becomes the list of their names in `among`; without that it stays as it is.
+ * Reports all problems at once.
  */
-export function checkInputs(specs: InputSpecs, raw: unknown, inventory?: KnownNames): CheckedInputs {
+export function checkInputs(
+  specs: InputSpecs,
+  raw: unknown,
+  inventory?: KnownNames,
+  among: SelectableHosts | undefined = inventory,
+): CheckedInputs {
   if (!isRecord(raw)) {
     const message = `inputs must be one JSON object with ${listed(Object.keys(specs)) || 'nothing in it'}`
     return { ok: false, problems: [{ input: '', message }] }
   }
-  const checked = Object.entries(specs).map(([name, spec]) => checkOne(name, spec, raw))
+  const checked = Object.entries(specs).map(([name, spec]) =>
+    withHosts(checkOne(name, spec, raw), spec, among),
+  )
   const unknown = Object.keys(raw).filter((name) => !Object.hasOwn(specs, name))
   const value = Object.fromEntries(checked.flatMap((one) => ('value' in one ? [[one.name, one.value]] : [])))
   const problems = [
@@ -44,7 +53,7 @@ export type CheckedValue =
 export function checkValue(spec: InputSpec, raw: unknown): CheckedValue {
   const value = convert(spec, raw)
   if (value !== undefined) {
-    const message = boundsProblem(spec, value)
+    const message = spec.type === 'hosts' ? termsProblem(spec, value) : boundsProblem(spec, value)
     return message === undefined ? { ok: true, value } : { ok: false, message }
   }
   // A secret that was typed by mistake must not appear in the message.
@@ -64,6 +73,34 @@ function checkOne(name: string, spec: InputSpec, raw: Readonly<Record<string, un
   }
   const checked = checkValue(spec, given)
   return checked.ok ? { name, value: checked.value } : { name, message: `${name} ${checked.message}` }
+}
+
+const maxHosts = 10_000
+const maxTermLength = 300
+
+function termsProblem({ min }: InputSpec, value: Json): string | undefined {
+  const terms = listOf(value) ?? []
+  if (terms.length === 0 && min !== 0) return `is empty, but must be ${expectedValues.hosts}`
+  if (terms.length > maxHosts) return `must be at most ${maxHosts} hosts`
+  const isLong = terms.some((term) => term.length > maxTermLength)
+  return isLong ? `must have at most ${maxTermLength} characters between two commas` : undefined
+}
+
+/** Replaces a selection by its hosts. `min` and `max` count these. */
+function withHosts(checked: Outcome, spec: InputSpec, among: SelectableHosts | undefined): Outcome {
+  const terms = spec.type === 'hosts' && 'value' in checked ? listOf(checked.value) : undefined
+  if (terms === undefined || among === undefined) return checked
+  const { name } = checked
+  const selected = selectHosts(terms, among)
+  if (!selected.ok) return { name, message: `${name}: ${selected.message}` }
+  const { min = 1, max = maxHosts } = spec
+  const { length } = selected.names
+  const selects = `${name}: ${shown(terms.join(','))} selects`
+  if (length === 0 && min > 0) return { name, message: `${selects} no host; ${selectable(among)}` }
+  const most = Math.min(max, maxHosts)
+  if (length >= min && length <= most) return { name, value: selected.names }
+  const limit = length < min ? `at least ${min} are needed` : `at most ${most} are allowed`
+  return { name, message: `${selects} ${length} ${length === 1 ? 'host' : 'hosts'}, but ${limit}` }
 }
 
 function unknownInput(name: string, known: readonly string[]): InputProblem {
@@ -86,6 +123,8 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
       return typeof raw === 'string' && spec.values?.includes(raw) === true ? raw : undefined
     case 'list':
       return listOf(raw)
+    case 'hosts':
+      return termsOf(raw)
     case 'secret':
       return typeof raw === 'string' && secretReference.test(raw) ? raw : undefined
     case 'string':
@@ -114,6 +153,12 @@ function listOf(raw: unknown): readonly string[] | undefined {
   return Array.isArray(raw) && raw.every((item) => typeof item === 'string') ? raw : undefined
 }
 
+/** The terms of a selection of hosts. An empty one is not dropped, because it may be a variable without a value. */
+function termsOf(raw: unknown): readonly string[] | undefined {
+  const terms = listOf(raw)?.flatMap((text) => text.split(',').map((term) => term.trim()))
+  return terms?.includes('') === true ? undefined : terms
+}
+
 const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   string: 'a string',
   integer: 'an integer',
@@ -125,6 +170,7 @@ const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   cluster: 'the name of a cluster',
   member: 'the name of a member',
   host: 'the name of a host',
+  hosts: 'hosts, groups or labels with commas between them, such as web-1,web-2 or role=web,zone=a',
   snapshot: 'the name of a snapshot',
   secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
 }

@@ -1,0 +1,100 @@
+import { own } from '../util/json.ts'
+import { alternatives, listed } from '../util/near.ts'
+import { fits } from '../util/wildcard.ts'
+
+type Labels = Readonly<Record<string, string>>
+
+/** What a selection of hosts reads. An `Inventory` has it. */
+export interface SelectableHosts {
+  readonly hosts: Readonly<Record<string, { readonly labels?: Labels }>>
+  readonly groups?: Readonly<Record<string, readonly string[]>>
+}
+
+export type SelectedHosts =
+  | { readonly ok: true; readonly names: readonly string[] }
+  /** A clause about the selection, with the way out. */
+  | { readonly ok: false; readonly message: string }
+
+/** Each term of this kind is compared with all hosts. */
+const maxSearches = 100
+
+/** True for the name of a host or a group. */
+export const isPlainName = (term: string): boolean => !/[=*&!]/.test(term)
+
+const isLabel = (term: string): boolean => /^[^&!]*=[^&]*$/.test(term)
+
+/**
+ * Returns the hosts that terms select, each once.
+ *
+ * - Hosts (`web-1`), groups (`web`), patterns (`web-*`) and terms with `&` (`web&zone=a`) add up, in their order.
+ * - Labels (`zone=a`) narrow these down, or all hosts if there are none. Of several values for a label, one must fit.
+ * - `!` in front of a term leaves its hosts out.
+ *
+ * A term that matches nothing is an error, because it is probably misspelt. The result may be empty.
+ */
+export function selectHosts(terms: readonly string[], inventory: SelectableHosts): SelectedHosts {
+  const searches = terms.filter((term) => !isPlainName(withoutNot(term))).flatMap((term) => term.split('&'))
+  if (searches.length > maxSearches)
+    return { ok: false, message: `a selection may have at most ${maxSearches} labels and patterns` }
+  const matched = new Map(terms.map((term) => [term, hostsMatching(term, inventory)]))
+  const isGroup = (term: string) => own(inventory.groups ?? {}, withoutNot(term)) !== undefined
+  const unused = terms.find((term) => matched.get(term)?.length === 0 && !isGroup(term))
+  if (unused !== undefined) return { ok: false, message: noMatch(withoutNot(unused), inventory) }
+  const hostsOf = (some: readonly string[]) => new Set(some.flatMap((term) => matched.get(term) ?? []))
+  const labels = terms.filter(isLabel)
+  const added = terms.filter((term) => !isLabel(term) && !term.startsWith('!'))
+  const required = [...new Set(labels.map(keyOf))].map((key) =>
+    hostsOf(labels.filter((label) => keyOf(label) === key)),
+  )
+  const hasLabels = (host: string) => required.every((hosts) => hosts.has(host))
+  const dropped = added.find((term) => Object.hasOwn(inventory.hosts, term) && !hasLabels(term))
+  if (dropped !== undefined) {
+    const message = `"${dropped}" lacks ${listed(labels)}, and labels narrow a selection down; leave out the host or the labels`
+    return { ok: false, message }
+  }
+  const excluded = hostsOf(terms.filter((term) => term.startsWith('!')))
+  const isFromAll = added.length === 0 && terms.length > 0
+  const candidates = isFromAll ? Object.keys(inventory.hosts).toSorted() : [...hostsOf(added)]
+  return { ok: true, names: candidates.filter((host) => hasLabels(host) && !excluded.has(host)) }
+}
+
+const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
+
+const keyOf = (label: string): string => label.slice(0, label.indexOf('=')).trim()
+
+/** The hosts that one term names, whether it adds, narrows or excludes them. */
+function hostsMatching(term: string, inventory: SelectableHosts): readonly string[] {
+  const parts = [...new Set(withoutNot(term).split('&'))]
+  const [first = [], ...others] = parts.map((part) => hostsOfPart(part.trim(), inventory))
+  const sets = others.map((hosts) => new Set(hosts))
+  return first.filter((host) => sets.every((hosts) => hosts.has(host)))
+}
+
+function hostsOfPart(part: string, { hosts, groups = {} }: SelectableHosts): readonly string[] {
+  if (isPlainName(part)) return own(groups, part) ?? (Object.hasOwn(hosts, part) ? [part] : [])
+  const [key, wanted] = [keyOf(part), part.slice(part.indexOf('=') + 1).trim()]
+  const matches = (host: string) => {
+    const value = part.includes('=') ? own(hosts[host]?.labels ?? {}, key) : host
+    return value !== undefined && fits(wanted, value)
+  }
+  return Object.keys(hosts).filter(matches).toSorted()
+}
+
+function noMatch(term: string, inventory: SelectableHosts): string {
+  if (!isPlainName(term)) return `"${term}" matches no host; ${selectable(inventory)}`
+  const names = [...Object.keys(inventory.groups ?? {}), ...Object.keys(inventory.hosts)]
+  return `the inventory has no host or group named "${term}"; ${alternatives(term, names)}`
+}
+
+/** A clause that says what an inventory offers for a selection. */
+export function selectable({ hosts, groups = {} }: SelectableHosts): string {
+  const labels = Object.values(hosts).flatMap((host) =>
+    Object.entries(host.labels ?? {}).map(([key, value]) => `${key}=${value}`),
+  )
+  const offers = Object.entries({
+    groups: Object.keys(groups).filter((name) => groups[name]?.length !== 0),
+    labels: [...new Set(labels)].toSorted(),
+    hosts: Object.keys(hosts),
+  }).flatMap(([kind, names]) => (names.length === 0 ? [] : [`${kind} (${listed(names, 8)})`]))
+  return offers.length === 0 ? 'add hosts to the inventory' : `choose from the ${listed(offers)}`
+}
