@@ -5,14 +5,13 @@ given:
   backup.list:
     newest: { host: host-2, path: /backups/b1, state: sound }
     backups:
-      [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2026-03-01T14:05:30Z', state: sound }]
+      [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
   snapshot.distribute: { paths: { host-4: /var/tmp/b1 } }
+  backup.drill:
+    { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
 
 tests:
   - name: the backup is restored, and its copy removed
-    given:
-      backup.drill:
-        { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
     expect:
       changes: [sent, drill, { snapshot.discard: { hosts: [host-4] } }]
 
@@ -22,3 +21,32 @@ tests:
       end: rolledBack
       message: 12 keys are missing
       changes: [sent, drill, { snapshot.discard: { hosts: [host-4] } }]
+
+  - name: and when it cannot be restored
+    given: { backup.drill: { fails: The disk is full. } }
+    expect: { end: rolledBack, changes: [sent, drill, snapshot.discard] }
+
+  - name: a named backup is tested even if none is known to be sound
+    inputs: { backupHost: host-2, backupPath: /backups/b1, maxAge: 13h, sample: 5 }
+    given: { backup.list: { newest: { host: '', path: '' } } }
+    expect:
+      includes:
+        - snapshot.distribute: { host: host-2, path: /backups/b1, to: [host-4] }
+        - backup.drill: { host: host-4, path: /var/tmp/b1, sha256: ab12, sample: 5 }
+      outputs: { host: host-2, path: /backups/b1, keys: 40 }
+
+  - name: a named backup needs its host
+    inputs: { backupPath: /backups/b1 }
+    expect: { end: failed, message: Set both backupHost and backupPath, changes: [] }
+
+  - name: a named file must be a backup of the cluster
+    inputs: { backupHost: host-2, backupPath: /etc/motd }
+    expect: { end: failed, message: is not a backup of demo, changes: [] }
+
+  - name: it needs a sound backup
+    given: { backup.list: { newest: { path: '' }, unknown: [host-2 does not answer.] } }
+    expect: { end: failed, message: has no sound backup. host-2 does not answer., changes: [] }
+
+  - name: a backup that is too old is refused
+    inputs: { maxAge: 11h }
+    expect: { end: failed, message: is older than maxAge, changes: [] }

@@ -13,6 +13,7 @@ given:
     kvHash: 1badcafe
     sizeBytes: 20480
     sha256: aa11
+    differing: []
     encrypted: true
     takenAt: '2026-01-01T00:00:00Z'
   backup.list:
@@ -49,3 +50,7 @@ tests:
     given:
       backup.list: { backups: [{ path: /srv/etcd/demo/0001, sha256: aa11, state: broken }] }
     expect: { end: failed, never: [backup.prune] }
+
+  - name: a failed removal ends the run, so that a schedule does not keep the lock
+    given: { backup.prune: { fails: The disk is read-only. } }
+    expect: { end: failed, message: The disk is read-only., waits: [] }

@@ -30,3 +30,19 @@ tests:
       end: failed
       message: Nothing was changed there
       never: [service.stop, service.disable, dir.setAside]
+
+  - name: a host without data becomes a spare too
+    given:
+      inventory.leftOut: { back: [host-2], foreign: [], away: [] }
+      service.status: { dataDir: absent }
+    expect: { includes: [service.stop: { forGood: true }, inventory.return], never: [dir.setAside] }
+
+  - name: a host whose etcd cannot be stopped does not become a spare
+    given:
+      inventory.leftOut: { back: [host-2], foreign: [], away: [] }
+      service.stop: { refused: It belongs to another cluster. }
+    expect: { end: waiting, changes: [service.stop] }
+
+  - name: nothing changes while the hosts stay away
+    given: { inventory.leftOut: { back: [], foreign: [], away: [host-3] } }
+    expect: { changes: [], outputs: { fenced: [], away: [host-3] } }

@@ -13,3 +13,10 @@ tests:
     given:
       etcd.survey: { setAside: [], advice: [Run etcd-recover.] }
     expect: { end: failed, message: Run etcd-recover, changes: [] }
+
+  - name: a directory that cannot be put back waits for a person
+    given:
+      etcd.survey: { setAside: [{ host: host-1, path: /old }] }
+      dir.restore: [{ fails: The disk is read-only. }, {}]
+    decide: [retry]
+    expect: { changes: [dir.restore, dir.restore] }

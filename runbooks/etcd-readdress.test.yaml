@@ -130,3 +130,33 @@ tests:
         - service.stop: { host: host-1, alone: true }
         - service.start: { host: host-1 }
         - etcd.member.update: { member: etcd-1 }
+
+  - name: given certificates are brought, and a rollback takes them back
+    inputs: { certificates: /pki }
+    given:
+      etcd.readdress.check:
+        members:
+          - { host: host-1, moves: true, former: 10.0.0.1, address: 10.1.0.1, certificates: given }
+          - { host: host-2, moves: false, certificates: kept }
+      etcd.quorum.check: { lost: false, why: etcd-1 leads. }
+    expect:
+      end: rolledBack
+      changes:
+        - inventory.address: { host: host-1, address: 10.1.0.1 }
+        - etcd.certificates.stage: { host: host-1, directory: /pki }
+        - etcd.certificates.put: { host: host-1 }
+        - etcd.certificates.restore: { host: host-1 }
+        - inventory.address: { host: host-1, address: 10.0.0.1 }
+
+  - name: while the former addresses work, the members change one after another
+    given: { etcd.readdress.check: { way: rolling } }
+    expect: { never: [etcd.redirect, service.startTogether], outputs: { way: rolling } }
+
+  - name: no address changes in the membership before the quorum is back
+    given: { etcd.inspect: { healthy: false } }
+    expect: { end: waiting, message: they did not form a quorum, never: [etcd.member.update] }
+
+  - name: a failed backup can be skipped
+    given: { etcd.backup: { fails: host-9 does not answer. } }
+    decide: [skip]
+    expect: { includes: [haproxy.backends] }

@@ -15,8 +15,32 @@ given:
       - { host: host-1, member: etcd-1, readable: true, clusterId: c1a5, data: there, reachable: true }
       - { host: host-2, member: etcd-2, readable: true, clusterId: c1a5, data: there, reachable: true }
       - { host: host-3, member: '', readable: false, clusterId: '', data: none, reachable: false }
-    survivor: { possible: true, loses: what was never written on host-1 }
-    snapshot: { possible: true, loses: what was written after the snapshot }
+    mendFirst: ''
+    startable: [host-1, host-2]
+    survivor: { possible: true, host: host-1, loses: what was never written on host-1 }
+    snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
+    # What the restores read.
+    owner: etcd:etcd
+    knownIndex: 150
+    whyRevisionUnknown: ''
+    whyIndexUnknown: ''
+    differ: ''
+    backups: []
+    newestBackup: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 100 }
+    byHost: { host-1: { member: etcd-1, memberId: a1, index: 150, commit: 150, revision: 100 } }
+  recover.plan:
+    seats: [{ member: etcd-1, host: host-1, model: host-1, moved: false }]
+    hosts: [host-1]
+    newPrograms: []
+    left: []
+    initialCluster: one
+    token: fresh
+    at: {}
+  survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
+  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
+  snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
+  etcd.keys.count: { keys: 40 }
+  etcd.backup: { host: host-9, path: /backups/b2 }
 
 tests:
   - name: starts the members that have their data, once somebody has approved it
@@ -38,7 +62,7 @@ tests:
     expect: { end: failed, message: 'rejected by ada: host-3 comes back at nine', changes: [] }
 
   - name: is for a cluster that has lost its quorum, and no other
-    given: { recover.survey: { lost: false, why: 'etcd-1 and etcd-2 answer.' } }
+    given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }
     expect: { end: failed, message: has not lost its quorum, calls: [survey] }
 
   - name: says so when nothing is left
@@ -47,7 +71,8 @@ tests:
 
   - name: the members were started and do not serve
     given:
-      gate-3: { leader: '', members: [{ name: etcd-1, healthy: false }, { name: etcd-2, healthy: false }] }
+      etcd.inspect:
+        { leader: '', members: [{ name: etcd-1, healthy: false }, { name: etcd-2, healthy: false }] }
     decide: [approve: consent]
     expect:
       end: waiting
@@ -60,6 +85,56 @@ tests:
 
   - name: a restore that would fail is refused before the question
     given:
-      recover.survey: { recommend: survivor, survivor: { possible: true, host: host-1, loses: '' } }
+      recover.survey: { recommend: survivor }
       recover.plan: { refused: There is no room on host-2. }
     expect: { end: failed, message: There is no room on host-2, waits: [], changes: [] }
+
+  - name: restores from the survivor after one question, and tells people twice
+    inputs: { acknowledgeUnreachable: [host-3] }
+    given: { recover.survey: { recommend: survivor }, etcd.inspect: { members: [{}] } }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: '/Way: survivor.*off: host-3/' }]
+      includes:
+        [recover.plan: { survivor: host-1 }, survivor.try, etcd.restore: { acknowledgeUnreachable: [host-3] }]
+      notices: [has lost its quorum, '(way: survivor) ended: done']
+      outputs: { way: survivor, lost: what was never written on host-1 }
+
+  - name: restores from the snapshot if a person chooses it, whatever is to be mended
+    inputs: { way: snapshot }
+    given: { recover.survey: { mendFirst: The disk of host-1 is full. }, etcd.inspect: { members: [{}] } }
+    decide: [approve]
+    expect:
+      includes: [recover.plan: { snapshotHost: host-9, snapshotPath: /backups/b1 }, etcd.restore]
+      never: [survivor.try]
+      outputs: { way: snapshot, lost: what was written after the snapshot }
+
+  - name: a chosen start includes members whose last start failed
+    inputs: { way: start }
+    given: { recover.survey: { startable: [] } }
+    decide: [approve]
+    expect: { includes: [service.startTogether: { hosts: [host-1, host-2] }] }
+
+  - name: people hear of an abort too
+    given: { service.startTogether: { fails: The log is damaged. } }
+    decide: [approve, abort]
+    expect: { end: aborted, notices: [has lost its quorum, 'ended: aborted'] }
+
+  - name: another problem is mended first
+    given: { recover.survey: { mendFirst: The disk of host-1 is full. } }
+    expect: { end: failed, message: The disk of host-1 is full., notices: [has lost its quorum], changes: [] }
+
+  - name: a start needs data
+    inputs: { way: start }
+    given: { recover.survey: { hosts: [] } }
+    expect: { end: failed, message: No stopped member has data, changes: [] }
+
+  - name: so does a survivor
+    inputs: { way: survivor }
+    given: { recover.survey: { hosts: [] } }
+    expect: { end: failed, message: what was never written on host-1, changes: [] }
+
+  - name: a snapshot must be sound
+    inputs: { way: snapshot }
+    given: { recover.survey: { snapshot: { possible: false, loses: There is no sound backup. } } }
+    expect: { end: failed, message: There is no sound backup., changes: [] }

@@ -57,3 +57,29 @@ tests:
     given:
       etcd.survey: { etcd: { quorumLives: unknown } }
     expect: { end: failed, message: is not known to have a quorum, changes: [] }
+
+  - name: it says so if no member is stopped
+    given: { etcd.survey: { hosts: [{ host: host-1, member: etcd-1, service: running }] } }
+    expect: { end: failed, message: is known to be stopped, changes: [] }
+
+  - name: a host that does not answer is refused
+    inputs: { members: [etcd-2] }
+    given: { etcd.survey: { hosts: [{ host: host-2, member: etcd-2, reachable: false, why: No route. }] } }
+    expect: { end: failed, message: 'host-2 does not answer: No route.', changes: [] }
+
+  - name: a named member that runs is only watched
+    inputs: { members: [etcd-1] }
+    expect: { changes: [], outputs: { members: [etcd-1] } }
+
+  - name: a rollback puts the fence up again
+    inputs: { liftFence: true }
+    given:
+      etcd.survey:
+        hosts:
+          - { host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: true }
+      etcd.inspect: { members: [{}, { reachable: false }, {}] }
+    decide: [rollback]
+    expect:
+      end: rolledBack
+      message: etcd-2 did not become healthy
+      changes: [service.enable, service.start, service.disable: { host: host-2 }]

@@ -12,10 +12,34 @@ given:
     mendFirst: ''
     clusterId: c1a5
     hosts:
-      - { host: host-1, member: etcd-1, readable: true, clusterId: c1a5, data: there, reachable: true }
-    survivor: { possible: true, loses: what was never written on host-1 }
-    snapshot: { possible: true, loses: what was written after the snapshot }
+      - { host: host-1, member: etcd-1, service: running, data: there, reachable: true }
+    survivor: { possible: true, host: host-1, loses: what was never written on host-1 }
+    snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
     unknown: []
+    knownRevision: 120
+    # What the restores read.
+    owner: etcd:etcd
+    knownIndex: 150
+    whyRevisionUnknown: ''
+    whyIndexUnknown: ''
+    differ: ''
+    backups: []
+    newestBackup: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 100 }
+    byHost: { host-1: { member: etcd-1, memberId: a1, index: 150, commit: 150, revision: 100 } }
+  recover.plan:
+    seats: [{ member: etcd-1, host: host-1, model: host-1, moved: false }]
+    hosts: [host-1]
+    newPrograms: []
+    left: []
+    initialCluster: one
+    token: fresh
+    at: {}
+  survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
+  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
+  snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
+  etcd.keys.count: { keys: 40 }
+  etcd.backup: { host: host-9, path: /backups/b2 }
+  etcd.inspect: { members: [{}] }
   kubernetes.inspect:
     hosts: [{ host: host-1, ready: true }]
     planes: [host-1]
@@ -59,7 +83,6 @@ tests:
   - name: a named snapshot that is damaged is refused before the control plane stops
     inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
     given:
-      recover.plan: { seats: [{ host: host-1 }] }
       snapshot.verify: { ok: false, why: It is incomplete. }
     expect: { end: failed, message: It is incomplete., changes: [], waits: [] }
 
@@ -68,7 +91,7 @@ tests:
     expect: { end: failed, message: 'rejected by ada: host-2 comes back at nine', changes: [] }
 
   - name: is for a cluster that has lost its quorum
-    given: { recover.survey: { lost: false, why: 'etcd-1 and etcd-2 answer.' } }
+    given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }
     expect: { end: failed, message: has not lost its quorum, changes: [] }
 
   - name: a host that cannot be reached must be confirmed
@@ -129,3 +152,58 @@ tests:
       kubernetes.pods.unknown: { nodes: [], why: The API server said 403. }
     expect:
       outputs: { otherNodes: [(unknown)], notKnown: [No host has data., The API server said 403.] }
+
+  - name: controllers stop first and start last, around the restore of the snapshot
+    decide: [approve]
+    expect:
+      includes:
+        - kubernetes.stop: { host: host-1, components: [kube-controller-manager, kube-scheduler] }
+        - kubernetes.stop: { host: host-1, components: [kube-apiserver] }
+        - etcd.restore
+        - kubernetes.pods
+        - kubernetes.start: { host: host-1, components: [kube-apiserver] }
+        - kubernetes.inspect
+        - kubernetes.start: { host: host-1, components: [kube-controller-manager, kube-scheduler] }
+        - kubernetes.kubelet.restart: { host: host-1 }
+        - kubernetes.inspect
+        - kubernetes.lost: { revision: 100 }
+      notices: ['ended: done']
+      outputs: { way: snapshot, restoredRevision: 100, lostRevisions: 20, apiServers: [host-1] }
+
+  - name: after a restore from the survivor it says that more may be lost on a host that is off
+    inputs: { way: survivor, acknowledgeUnreachable: [host-2] }
+    given: { kubernetes.inspect: { unreachable: [host-2] } }
+    decide: [approve]
+    expect:
+      includes: [survivor.try, etcd.restore, kubernetes.pods.unknown: { host: host-1, lost: [host-2] }]
+      outputs:
+        lostRevisions: 0
+        notKnown: [No host has data., 'More may be lost: the data on host-2 could not be read.']
+
+  - name: a rollback starts the API servers, then the controllers
+    given: { etcd.restore: { fails: The disk is full. } }
+    decide: [approve, rollback]
+    expect:
+      end: rolledBack
+      includes:
+        - dir.restore
+        - kubernetes.start: { components: [kube-apiserver] }
+        - kubernetes.start: { components: [kube-controller-manager, kube-scheduler] }
+      notices: ['ended: rolledBack']
+
+  - name: no controller starts before the API servers are ready
+    given: { kubernetes.inspect: { apiServersReady: false } }
+    decide: [approve]
+    expect:
+      end: waiting
+      message: not every API server is known to be ready
+      never: [kubernetes.start: { components: [kube-controller-manager, kube-scheduler] }]
+
+  - name: a control plane that stays incomplete waits for a person
+    given: { kubernetes.inspect: { complete: false } }
+    decide: [approve]
+    expect: { end: waiting, message: not known to be complete }
+
+  - name: an unknown quorum is refused
+    given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
+    expect: { end: failed, message: It is unknown whether demo has lost its quorum, changes: [] }
