@@ -12,6 +12,7 @@ const { catalogue } = await import('../dist/activities/catalogue.js')
 const { eventsPage } = await import('../dist/audit/record/events-page.js')
 const { codesMarkdown } = await import('../dist/dsl/yaml/codes.js')
 const { printProblems } = await import('../dist/dsl/yaml/print.js')
+const { functionsPage } = await import('../dist/dsl/pages/functions-page.js')
 const { referencePages } = await import('../dist/dsl/pages/reference.js')
 const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks.js')
 const { actionJsonSchema, inventoryJsonSchema, kindJsonSchema, policyJsonSchema, runbookJsonSchema } =
@@ -36,6 +37,7 @@ const pages = {
     about: 'What comes with Quorate, made from the files in `runbooks/` by `npm run docs`.',
   }),
   'errors.md': codesMarkdown(),
+  'functions.md': functionsPage(),
   'audit-events.md': eventsPage(),
   'runbook.schema.json': JSON.stringify(
     runbookJsonSchema(

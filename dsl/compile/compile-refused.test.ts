@@ -369,7 +369,10 @@ test.each([
     'steps.before.latency * 2 > 1.0',
     '"*" does not accept double on the left and int on the right. Convert the int with double(…), or write 2.0 instead of 2.',
   ],
-  ['inputs.soak.matches("x")', '"matches" does not accept these types: int.matches(string).'],
+  [
+    'inputs.soak.matches("x")',
+    '"matches" does not accept these types: int.matches(string). Write string.matches(string).',
+  ],
   ['inputs.cluster.mtches("x")', 'Unknown function "mtches". Did you mean "matches"?'],
   ['steps.before.leader.nam == "x"', '"steps.before.leader" has no field "nam". Did you mean "name"?'],
   ['inputs.cluster', 'This must be a condition (bool), not string.'],

@@ -3,6 +3,7 @@ import { transformFileSync } from '@swc/core'
 import { createRequire } from 'node:module'
 import { dirname, resolve } from 'node:path'
 import { createContext, Script } from 'node:vm'
+import { allFunctions } from '../expression/functions/all.ts'
 
 const real = createRequire(resolve('dsl/expression/expression.ts'))
 
@@ -42,4 +43,8 @@ test('expressions are evaluated without Node', () => {
   ]
   const value: unknown = typeof evaluate === 'function' ? evaluate(expression, { x }) : undefined
   expect(JSON.stringify(value)).toBe('["1ms","2ms"]')
+  for (const [source, wanted] of allFunctions.flatMap(({ examples }) => examples)) {
+    const got: unknown = typeof evaluate === 'function' ? evaluate({ ...expression, source }, {}) : undefined
+    expect([source, JSON.stringify(got)]).toEqual([source, JSON.stringify(wanted)])
+  }
 })

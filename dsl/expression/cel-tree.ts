@@ -1,7 +1,15 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 
 /** Functions that loop over a list and name its items: `list.filter(m, m.healthy)`. */
-const loops: ReadonlySet<string> = new Set(['all', 'exists', 'exists_one', 'map', 'filter', 'sortedBy'])
+const loops: ReadonlySet<string> = new Set([
+  'all',
+  'exists',
+  'exists_one',
+  'map',
+  'filter',
+  'sortedBy',
+  'sortBy',
+])
 
 function childrenOf(node: ASTNode): readonly ASTNode[] {
   if (node.op === 'value' || node.op === 'id') return []
@@ -19,6 +27,11 @@ function loopVariable(node: ASTNode): string | undefined {
   return first?.op === 'id' ? first.args : undefined
 }
 
+/** The arguments that a loop evaluates for each item. Undefined for nodes that are not loops. */
+export function loopBody(node: ASTNode): readonly ASTNode[] | undefined {
+  return node.op === 'rcall' && loopVariable(node) !== undefined ? node.args[2].slice(1) : undefined
+}
+
 export function everyNode(root: ASTNode): readonly ASTNode[] {
   const nodes: ASTNode[] = []
   const visit = (node: ASTNode): void => {
@@ -29,11 +42,21 @@ export function everyNode(root: ASTNode): readonly ASTNode[] {
   return nodes
 }
 
-/** The largest number of loops inside each other. */
+/**
+ * The largest number of loops inside each other. A loop over the result of another is not inside it, unless it makes
+ * maps with computed keys: each `.map(x, {x: x})` doubles the size of the type, and so the work of checking it.
+ */
 export function loopDepth(root: ASTNode): number {
-  const inner = Math.max(0, ...childrenOf(root).map(loopDepth))
-  return loopVariable(root) === undefined ? inner : inner + 1
+  const depths = childrenOf(root).map(loopDepth)
+  const deepest = Math.max(0, ...depths)
+  const body = loopBody(root)
+  if (body === undefined) return deepest
+  if (body.flatMap(everyNode).some(hasComputedKey)) return deepest + 1
+  return Math.max(deepest, 1 + Math.max(...depths.slice(1)))
 }
+
+const hasComputedKey = (node: ASTNode): boolean =>
+  node.op === 'map' && node.args.some(([key]) => key.op !== 'value')
 
 /** The paths that an expression reads, up to the first part without a dot: `['steps', 'before', 'members']`. */
 export function readsOf(

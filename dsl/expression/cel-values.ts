@@ -1,4 +1,5 @@
 import { isJsonList, isRecord, type Json } from '../util/json.ts'
+import { entriesOf, grouped, limits } from './work.ts'
 
 /** A value inside cel-js. Objects become Maps, so that keys such as `constructor` have no special meaning. */
 export type CelValue =
@@ -11,6 +12,10 @@ export interface DoubleTree {
 }
 
 const none: DoubleTree = { isDouble: false, children: new Map() }
+
+const everyChild = new Map<string, DoubleTree>()
+export const allDoubles: DoubleTree = { isDouble: true, children: everyChild }
+everyChild.set('*', allDoubles)
 
 export const doubleTree = (paths: readonly string[]): DoubleTree => grow(paths.map((path) => path.split('.')))
 
@@ -27,45 +32,41 @@ export function childTree(tree: DoubleTree, key: string): DoubleTree {
   return tree.children.get(key) ?? tree.children.get('*') ?? none
 }
 
-/** Limits on the variables of an expression. They bound the time that an evaluation can take. */
+/** How many more values may be converted. */
 export interface Budget {
-  /** Smaller for an expression with more loops inside each other. */
-  readonly maxListLength: number
-  /** How many more values may be converted. */
   values: number
 }
 
-const maxIterations = 1_000_000
-const maxValues = 200_000
-
-export function budgetFor(loops: number): Budget {
-  return { maxListLength: Math.floor(maxIterations ** (1 / Math.max(1, loops))) + 1, values: maxValues }
-}
-
 /** Converts integers to `int` unless the tree marks them as doubles. Throws when the budget is exceeded. */
-export function toCel(value: Json, tree: DoubleTree, budget: Budget): CelValue {
-  if (budget.values-- <= 0) throw new Error(`the values it reads have more than ${maxValues} parts`)
+export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0): CelValue {
+  if (budget.values-- <= 0)
+    throw new Error(`the values it reads have more than ${grouped(limits.parts)} parts`)
   if (typeof value === 'number') return Number.isSafeInteger(value) && !tree.isDouble ? BigInt(value) : value
   if (value === null || typeof value !== 'object') return value
-  if (isJsonList(value)) {
-    if (value.length > budget.maxListLength)
-      throw new Error(`a list of ${value.length} items is too long for its loops`)
-    // `value.map` would return an array of the realm that the value comes from, which cel-js does not recognise.
-    return Array.from(value, (item) => toCel(item, childTree(tree, '*'), budget))
-  }
-  return new Map(Object.entries(value).map(([key, item]) => [key, toCel(item, childTree(tree, key), budget)]))
+  if (depth > limits.depth) throw new Error(`a value that it reads is nested more than ${limits.depth} deep`)
+  const inner = (item: Json, key: string) => toCel(item, childTree(tree, key), budget, depth + 1)
+  // `value.map` would return an array of the realm that the value comes from, which cel-js does not recognise.
+  if (isJsonList(value)) return Array.from(value, (item) => inner(item, '*'))
+  return new Map(Object.entries(value).map(([key, item]) => [key, inner(item, key)]))
 }
 
-/** Throws for values that JSON cannot represent: infinity, integers beyond 2^53, timestamps and bytes. */
-export function fromCel(value: unknown): Json {
+/**
+ * Throws for values that JSON cannot represent: infinity, integers beyond 2^53, timestamps and bytes. Throws for
+ * values that are too large, which a short expression can make by using one part many times.
+ */
+export function fromCel(value: unknown, left: { parts: number; characters: number } = { ...limits }): Json {
+  if (typeof value === 'string') left.characters -= value.length
+  if (left.parts-- <= 0) throw new Error(`its value has more than ${grouped(limits.parts)} parts`)
+  if (left.characters < 0) throw new Error(`its value has more than ${grouped(limits.characters)} characters`)
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value === 'number') return finite(value)
   if (typeof value === 'bigint') return exact(value)
-  if (Array.isArray(value)) return value.map(fromCel)
-  if (value instanceof Map) return fromEntries([...value])
-  if (isRecord(value) && Object.getPrototypeOf(value) === Object.prototype)
-    return fromEntries(Object.entries(value))
-  throw new Error('its value is not a string, number, bool, list or map')
+  if (Array.isArray(value)) return value.map((item) => fromCel(item, left))
+  if (!(value instanceof Map) && !(isRecord(value) && Object.getPrototypeOf(value) === Object.prototype))
+    throw new Error('its value is not a string, number, bool, list or map')
+  const entries = entriesOf(value).map(([key, item]) => [String(key), fromCel(item, left)] as const)
+  left.characters -= entries.reduce((sum, [key]) => sum + key.length, 0)
+  return Object.fromEntries(entries)
 }
 
 function finite(value: number): number {
@@ -77,8 +78,4 @@ function exact(value: bigint): number {
   const number = Number(value)
   if (!Number.isSafeInteger(number)) throw new Error(`its value ${value} is too large for JSON`)
   return number
-}
-
-function fromEntries(entries: readonly (readonly [unknown, unknown])[]): Json {
-  return Object.fromEntries(entries.map(([key, value]) => [String(key), fromCel(value)]))
 }

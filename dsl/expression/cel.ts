@@ -1,10 +1,12 @@
 import { Environment, type ASTNode, type EnvironmentOptions, type ParseResult } from '@marcbachmann/cel-js'
 import { everyNode, loopDepth } from './cel-tree.ts'
 import { makeStrict } from './cel-strict.ts'
-import { bytesText, durationText } from '../util/duration.ts'
+import { allFunctions } from './functions/all.ts'
+import { nameIn } from './functions/function-spec.ts'
+import { sortedBy } from './sorted-by.ts'
 import { messageOf } from '../util/text.ts'
 
-/** How many loops may be inside each other. Together with the limit on list lengths it bounds the evaluation time. */
+/** How many loops may be inside each other. */
 const maxLoops = 3
 
 const limits = {
@@ -19,15 +21,42 @@ const limits = {
 export function celEnvironment(
   options: Pick<EnvironmentOptions, 'unlistedVariablesAreDyn'> = {},
 ): Environment {
-  const environment = new Environment({ ...options, limits })
-  const sync = { async: false }
+  const environment = new Environment({ ...options, limits, homogeneousAggregateLiterals: false })
   environment
     .registerOperator('int == double', (left: bigint, right: number) => Number(left) === right)
-    .registerFunction('asDuration(int): string', (ms: bigint) => durationText(Number(ms)), sync)
-    .registerFunction('asBytes(int): string', (bytes: bigint) => bytesText(Number(bytes)), sync)
-    .registerFunction(`string.${boundedMatch}(string): bool`, matchesWhole, sync)
     .registerFunction('list.sortedBy(ast, ast): list<dyn>', sortedBy)
+    .registerFunction('list.sortBy(ast, ast): list<dyn>', sortedBy)
+  for (const { signatures, run } of allFunctions) {
+    if (run === undefined) continue
+    for (const signature of signatures) register(environment, signature, run)
+    const [first = ''] = signatures
+    if (/\b[TKV]\b[>]*$/.test(first)) register(environment, forAnyValue(first), refuse)
+  }
   return environment
+}
+
+/** The receiver is given apart, because cel-js does not read `map<K, V>` in front of a name. */
+function register(environment: Environment, signature: string, run: (...values: never[]) => unknown): void {
+  const at = signature.indexOf(`${nameIn(signature)}(`)
+  const options = { async: false, ...(at > 0 && { receiverType: signature.slice(0, at - 1) }) }
+  environment.registerFunction(
+    signature.slice(at),
+    (...values: unknown[]) => Reflect.apply(run, undefined, values),
+    options,
+  )
+}
+
+/**
+ * For a receiver of unknown type, cel-js 8.0.0 takes what all overloads return, and does not fill in `T`. An overload
+ * that returns `dyn`, on a receiver that nobody has, makes that `dyn`.
+ */
+function forAnyValue(signature: string): string {
+  const parameters = /\((.*)\)/.exec(signature)?.[1] ?? ''
+  return `CelNamespace.${nameIn(signature)}(${parameters}): dyn`
+}
+
+function refuse(): never {
+  throw new Error('this function needs a list or a map')
 }
 
 /** The expression exceeds a limit or uses a part of CEL that is not allowed. */
@@ -64,10 +93,6 @@ export function parseCel(environment: Environment, source: string): ParseResult 
   return parsed
 }
 
-/** Replaces `matches` during parsing, because the version of cel-js accepts any pattern and any length of text. */
-const boundedMatch = 'matchesBounded'
-const maxMatchedLength = 1000
-
 function restrict(node: ASTNode): void {
   if (node.op !== 'rcall') return
   const [name, receiver, args] = node.args
@@ -84,18 +109,6 @@ function restrict(node: ASTNode): void {
   }
   const problem = patternProblem(pattern.args)
   if (problem !== undefined) throw new NotAllowed('PATTERN', problem, pattern)
-  node.args[0] = boundedMatch
-}
-
-/** The name of a function as it is written in the source. */
-export function writtenName(call: string): string {
-  return call.replace(boundedMatch, 'matches')
-}
-
-function matchesWhole(text: string, pattern: string): boolean {
-  if (text.length > maxMatchedLength)
-    throw new Error(`"matches" accepts at most ${maxMatchedLength} characters`)
-  return new RegExp(pattern).test(text)
 }
 
 const maxUnbounded = 3
@@ -144,79 +157,4 @@ function repeatsARepetition(bare: string): boolean {
 
 function mark(open: boolean[]): void {
   if (open.length > 0) open[open.length - 1] = true
-}
-
-interface MacroCall {
-  readonly args: readonly ASTNode[]
-  readonly receiver: ASTNode
-}
-
-/** The arguments that cel-js 8.0.0 passes to a macro. Its types do not declare this. */
-interface MacroContext {
-  forkWithVariable(name: string, type: unknown): MacroContext
-  reuse(parent: MacroContext): MacroContext
-  setIterValue(value: unknown, evaluator: unknown): MacroContext
-}
-interface Checker {
-  check(node: ASTNode, context: MacroContext): { readonly kind: string; readonly valueType?: unknown }
-  createError(code: string, message: string, node: ASTNode): Error
-}
-interface Evaluator {
-  run(node: ASTNode, context: MacroContext): unknown
-}
-
-/** `list.sortedBy(m, m.name)` sorts in ascending order, false before true. Items with equal keys keep their order. */
-function sortedBy({ args, receiver }: MacroCall) {
-  const [item, key] = args
-  let inner: MacroContext | undefined
-  return {
-    typeCheck(checker: Checker, _macro: unknown, context: MacroContext) {
-      const list = checker.check(receiver, context)
-      if (item?.op !== 'id' || key === undefined) {
-        throw checker.createError(
-          'invalid_macro_argument',
-          'sortedBy(name, key) needs a name first',
-          item ?? receiver,
-        )
-      }
-      if (list.kind !== 'list' && list.kind !== 'dyn') {
-        throw checker.createError('invalid_comprehension_range', 'sortedBy needs a list', receiver)
-      }
-      inner = context.forkWithVariable(item.args, list.kind === 'list' ? list.valueType : list)
-      checker.check(key, inner)
-      return list
-    },
-    evaluate(evaluator: Evaluator, _macro: unknown, context: MacroContext) {
-      const list = evaluator.run(receiver, context)
-      if (!Array.isArray(list) || inner === undefined || key === undefined)
-        throw new Error('sortedBy needs a list')
-      const scope = inner.reuse(context)
-      const keyed = list.map((value: unknown) => ({
-        value,
-        key: evaluator.run(key, scope.setIterValue(value, evaluator)),
-      }))
-      return keyed.toSorted((a, b) => compareKeys(a.key, b.key)).map(({ value }) => value)
-    },
-  }
-}
-
-function compareKeys(a: unknown, b: unknown): number {
-  if (isOrdered(a) && isOrdered(b) && isText(a) === isText(b)) return a < b ? -1 : a > b ? 1 : 0
-  throw new Error('sortedBy needs keys that are all strings, all numbers or all bools')
-}
-
-type Ordered = string | number | bigint | boolean
-
-function isOrdered(value: unknown): value is Ordered {
-  return ['string', 'number', 'bigint', 'boolean'].includes(typeof value)
-}
-
-function isText(value: Ordered): boolean {
-  return typeof value === 'string'
-}
-
-/** All functions that an expression may call. */
-export function functionNames(environment: Environment): readonly string[] {
-  const names = environment.getDefinitions().functions.map(({ name }) => name)
-  return [...new Set(names.filter((name) => name !== boundedMatch && name !== 'bind')), 'matches']
 }

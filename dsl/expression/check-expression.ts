@@ -1,7 +1,9 @@
 import { ParseError, TypeError as CelTypeError, type ASTNode } from '@marcbachmann/cel-js'
 import { everyNode, readsOf } from './cel-tree.ts'
 import { readableNames, typeNamed, type TypedEnvironment } from './cel-types.ts'
-import { functionNames, NotAllowed, parseCel, writtenName } from './cel.ts'
+import { NotAllowed, parseCel } from './cel.ts'
+import { allFunctions, functionsByName } from './functions/all.ts'
+import { nameIn, shownSignatures } from './functions/function-spec.ts'
 import { own } from '../util/json.ts'
 import { didYouMean, suggest } from '../util/near.ts'
 import { uncapitalized } from '../util/text.ts'
@@ -189,7 +191,7 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
     case 'no_such_key':
       return unknownField(known, typed, explain)
     case 'no_matching_overload':
-      return unknownCall(known, error.summary, typed)
+      return unknownCall(known, error.summary)
     case 'no_such_overload':
       return { code: 'EXPRESSION_TYPE', ...operatorComplaint(readableNames(error.summary)) }
     default:
@@ -236,18 +238,15 @@ function ownerType(node: ASTNode, { objects }: TypedEnvironment): Type | undefin
   return named.kind === 'nullable' ? named.of : named
 }
 
-function unknownCall(
-  node: ASTNode | undefined,
-  summary: string,
-  { environment }: TypedEnvironment,
-): ProblemDetails {
-  const name = node?.op === 'call' || node?.op === 'rcall' ? writtenName(node.args[0]) : ''
-  const names = functionNames(environment)
-  const call = writtenName(/'(.*)'/.exec(readableNames(summary))?.[1] ?? name)
-  if (names.includes(name)) {
-    return { code: 'EXPRESSION_TYPE', message: `"${name}" does not accept these types: ${call}.` }
+function unknownCall(node: ASTNode | undefined, summary: string): ProblemDetails {
+  const name = node?.op === 'call' || node?.op === 'rcall' ? node.args[0] : ''
+  const call = /'(.*)'/.exec(readableNames(summary))?.[1] ?? name
+  if (functionsByName.has(name)) {
+    const forms = allFunctions.flatMap(shownSignatures).filter((one) => nameIn(one) === name)
+    const hint = `Write ${forms.map((form) => form.replace(/: [^:]*$/, '')).join(' or ')}.`
+    return { code: 'EXPRESSION_TYPE', message: `"${name}" does not accept these types: ${call}.`, hint }
   }
-  const hint = didYouMean(name, names) ?? 'docs/language.md lists all functions.'
+  const hint = didYouMean(name, functionsByName.keys()) ?? 'docs/functions.md lists all functions.'
   return { code: 'UNKNOWN_NAME', message: `Unknown function "${name}".`, hint }
 }
 

@@ -248,13 +248,6 @@ test('narrow keeps only what an expression reads', () => {
   })
 })
 
-test('nested loops accept only short lists', () => {
-  const long = { x: Array.from({ length: 300 }, (_, index) => index) }
-  const loops = (source: string) => evaluate({ source, at: { line: 1, column: 1 }, roots: ['x'] }, long)
-  expect(loops('x.all(a, x.exists(b, a == b))')).toBe(true)
-  expect(() => loops('x.all(a, x.all(b, x.exists(c, c == a)))')).toThrow(/300 items is too long/)
-})
-
 const jsonValue = fc.jsonValue({ maxDepth: 3 }).map((value): Json => JSON.parse(JSON.stringify(value)))
 const sources = [
   'x',

@@ -1,10 +1,11 @@
-import type { ParseResult } from '@marcbachmann/cel-js'
-import { loopDepth, readsOf } from './cel-tree.ts'
-import { budgetFor, childTree, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
+import { meter } from './cel-meter.ts'
+import { readsOf } from './cel-tree.ts'
+import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
 import { isRecord, mapValues, own, type Json } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
+import { limits, resetWork } from './work.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
 export type ExpressionScope = Readonly<Record<string, Json>>
@@ -97,10 +98,9 @@ export function readsByTemplate(template: Template): readonly string[] {
 type Reads = ReadonlyMap<string, ReadonlySet<string> | 'all'>
 
 interface Prepared {
-  readonly run: ParseResult
+  readonly run: (variables: Record<string, unknown>) => unknown
   readonly reads: Reads
   readonly doubles: DoubleTree
-  readonly loops: number
 }
 
 function attempt<Value>(expression: Expression, work: () => Value): Value {
@@ -120,12 +120,13 @@ function reasonOf(error: unknown): string {
 }
 
 function run(expression: Expression, scope: ExpressionScope): unknown {
-  const { run: evaluateCel, doubles, loops } = prepared(expression)
-  const budget = budgetFor(loops)
+  const { run: evaluateCel, doubles } = prepared(expression)
+  const budget = { values: limits.parts }
   const variables = Object.entries(narrow(expression, scope)).map(([name, value]): [string, unknown] => [
     name,
     toCel(value, childTree(doubles, name), budget),
   ])
+  resetWork()
   return evaluateCel(Object.fromEntries(variables))
 }
 
@@ -150,15 +151,20 @@ function prepared(expression: Expression): Prepared {
   const known = cache.get(key)
   if (known !== undefined) return known
   const parsed = parseCel(environment, expression.source)
+  const { error } = parsed.check()
+  if (error === undefined) meter(parsed.ast)
   const fresh = {
-    run: parsed,
+    run: error === undefined ? parsed : () => fail(error),
     reads: readsByRoot(readsOf(parsed.ast)),
     doubles: doubleTree(expression.doubles ?? []),
-    loops: loopDepth(parsed.ast),
   }
   if (cache.size >= maxCached) cache.clear()
   cache.set(key, fresh)
   return fresh
+}
+
+function fail(error: Error): never {
+  throw error
 }
 
 /** Groups paths by variable. Parts are distinguished only for `inputs`, `vars` and `steps`. */

@@ -1,0 +1,104 @@
+import type { ASTNode } from '@marcbachmann/cel-js'
+import { everyNode, loopBody } from './cel-tree.ts'
+import { functionsByName } from './functions/all.ts'
+import { entriesOf, reserveList, reserveText, spend, spendOn } from './work.ts'
+
+/**
+ * Makes a checked expression count its work. The checker of cel-js 8.0.0 gives each operator, call and loop a
+ * `handle`, which gets the evaluated operands first. Its types do not declare this.
+ */
+export function meter(root: ASTNode): void {
+  for (const node of everyNode(root)) {
+    const body = loopBody(node)
+    if (body !== undefined) meterLoop(node, body)
+    else if (node.op === 'call' || node.op === 'rcall') meterCall(node, node.args[0])
+    else if (node.op === '+') meterOperator(node, spendOnSum)
+    else if (node.op === 'in') meterOperator(node, spendOnSearch)
+    else if (comparisons.has(node.op)) meterOperator(node, spendOnComparison)
+  }
+}
+
+const comparisons: ReadonlySet<string> = new Set(['==', '!=', '<', '<=', '>', '>='])
+
+/** A call costs cel-js as much as so many operators, because it looks for the overload each time. */
+const stepsPerCall = 10
+const stepsPerRound = 4
+
+/** `sortedBy` has no `handle`, and counts for itself. */
+function meterLoop(node: ASTNode, body: readonly ASTNode[]): void {
+  const steps = stepsOf(body)
+  const loop: unknown = Reflect.get(Object(Reflect.get(node, 'meta')), 'alternate')
+  before(Object(loop), (items) => {
+    const count = Array.isArray(items) ? items.length : entriesOf(Object(items)).length
+    spend(count * steps)
+  })
+}
+
+/** The steps of one round of a loop, without the work on long operands. */
+export const stepsOf = (body: readonly ASTNode[]): number =>
+  body
+    .flatMap(everyNode)
+    .reduce(
+      (sum, { op }) => sum + (op === 'call' || op === 'rcall' || op === 'map' ? stepsPerCall : 1),
+      stepsPerRound,
+    )
+
+function meterCall(node: ASTNode, name: string): void {
+  const { cost = spendOn, instead } = functionsByName.get(name) ?? {}
+  if (instead !== undefined) Reflect.set(node, 'handle', instead)
+  before(node, (operand) => {
+    const values: readonly unknown[] = Array.isArray(operand) ? operand : []
+    values.forEach(spendOnType)
+    cost(values)
+  })
+}
+
+function meterOperator(node: ASTNode, cost: (left: unknown, right: unknown) => void): void {
+  before(node, (left, right) => {
+    spendOnType(left)
+    spendOnType(right)
+    cost(left, right)
+  })
+}
+
+/** cel-js finds the type of an operand by following its first item downwards. */
+function spendOnType(value: unknown): void {
+  if (typeof value !== 'object' || value === null) return
+  spend(3)
+  if (ArrayBuffer.isView(value)) return
+  if (Array.isArray(value)) return spendOnType(value[0])
+  if (value instanceof Map) return spendOnType(value.values().next().value)
+  const values = Object.values(value)
+  spend(values.length)
+  spendOnType(values[0])
+}
+
+function before(node: object, count: (first: unknown, second: unknown) => void): void {
+  const handle: unknown = Reflect.get(node, 'handle')
+  if (typeof handle !== 'function') return
+  Reflect.set(node, 'handle', (first: unknown, second: unknown, third: unknown, fourth: unknown): unknown => {
+    count(first, second)
+    return handle(first, second, third, fourth)
+  })
+}
+
+function spendOnSum(left: unknown, right: unknown): void {
+  if (typeof left === 'string' && typeof right === 'string') reserveText(left.length + right.length)
+  else if (Array.isArray(left) && Array.isArray(right)) reserveList(left.length + right.length)
+  else spendOn([left, right])
+}
+
+/** A comparison ends with the shorter text, and at once if one side is a number, a bool or null. */
+function spendOnComparison(left: unknown, right: unknown): void {
+  if (typeof left === 'string' && typeof right === 'string')
+    spendOn(left.length < right.length ? left : right)
+  else if (typeof left === 'object' && typeof right === 'object' && left !== null && right !== null)
+    spendOn([left, right])
+}
+
+function spendOnSearch(wanted: unknown, within: unknown): void {
+  if (!Array.isArray(within)) return spendOn(wanted)
+  spend(within.length / 2)
+  if (typeof wanted === 'object' || (typeof wanted === 'string' && wanted.length > 64))
+    for (const item of within) spendOnComparison(wanted, item)
+}

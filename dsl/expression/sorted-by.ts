@@ -1,0 +1,57 @@
+import type { ASTNode } from '@marcbachmann/cel-js'
+import { stepsOf } from './cel-meter.ts'
+import { sortedByKeys } from './functions/order.ts'
+import { spend } from './work.ts'
+
+interface MacroCall {
+  readonly args: readonly ASTNode[]
+  readonly receiver: ASTNode
+}
+
+/** The arguments that cel-js 8.0.0 passes to a macro. Its types do not declare this. */
+interface MacroContext {
+  forkWithVariable(name: string, type: unknown): MacroContext
+  reuse(parent: MacroContext): MacroContext
+  setIterValue(value: unknown, evaluator: unknown): MacroContext
+}
+interface Checker {
+  check(node: ASTNode, context: MacroContext): { readonly kind: string; readonly valueType?: unknown }
+  createError(code: string, message: string, node: ASTNode): Error
+}
+interface Evaluator {
+  run(node: ASTNode, context: MacroContext): unknown
+}
+
+/** The macro `list.sortedBy(m, m.name)`. */
+export function sortedBy({ args, receiver }: MacroCall) {
+  const [item, key] = args
+  const steps = stepsOf(args)
+  let inner: MacroContext | undefined
+  return {
+    typeCheck(checker: Checker, _macro: unknown, context: MacroContext) {
+      const list = checker.check(receiver, context)
+      if (item?.op !== 'id' || key === undefined) {
+        throw checker.createError(
+          'invalid_macro_argument',
+          'sortedBy(name, key) needs a name first',
+          item ?? receiver,
+        )
+      }
+      if (list.kind !== 'list' && list.kind !== 'dyn') {
+        throw checker.createError('invalid_comprehension_range', 'sortedBy needs a list', receiver)
+      }
+      inner = context.forkWithVariable(item.args, list.kind === 'list' ? list.valueType : list)
+      checker.check(key, inner)
+      return list
+    },
+    evaluate(evaluator: Evaluator, _macro: unknown, context: MacroContext) {
+      const list = evaluator.run(receiver, context)
+      if (!Array.isArray(list) || inner === undefined || key === undefined)
+        throw new Error('sortedBy needs a list')
+      const scope = inner.reuse(context)
+      spend(list.length * steps)
+      const keys = list.map((value: unknown) => evaluator.run(key, scope.setIterValue(value, evaluator)))
+      return sortedByKeys(list, keys)
+    },
+  }
+}
