@@ -164,8 +164,8 @@ test.each([
   ['a file that is not there', ['test', 'nope.yaml'], /There is no file or directory nope\.yaml/],
   [
     'a runbook without tests',
-    ['test', join(root, 'runbooks', 'etcd-inspect.yaml')],
-    /has no tests: write .*etcd-inspect\.test\.yaml/,
+    ['test', join(root, 'docs', 'guide', 'runbooks', 'restart-member.yaml')],
+    /has no tests: write .*restart-member\.test\.yaml/,
   ],
   [
     'a word that no test has',

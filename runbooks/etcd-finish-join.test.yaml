@@ -60,3 +60,23 @@ tests:
     expect:
       end: failed
       message: has no unfinished member
+
+  - name: a voter that the inventory lacks is noted, and only the member that is named
+    inputs: { member: a4 }
+    given:
+      etcd.inspect: { members: [{}, {}, isLearner: true, { id: a4, peerHost: host-4, host: '' }] }
+    expect:
+      changes: [inventory.add: { member: etcd-4, host: host-4 }]
+      outputs: { removed: [], promoted: [], noted: [etcd-4] }
+
+  - name: a member on a host that the inventory lacks
+    given:
+      etcd.inspect: { members: [{}, {}, {}, { peerHost: '', host: '', peerUrls: ['http://far:2380'] }] }
+    expect: { end: failed, message: 'no host with the peer URL of etcd-4 (http://far:2380)', changes: [] }
+
+  - name: an inventory that cannot be written holds the run
+    given:
+      etcd.inspect: { members: [{}, {}, {}, isLearner: true] }
+      inventory.add: { fails: the file is read-only }
+    decide: [abort]
+    expect: { end: aborted, includes: [etcd.member.promote, inventory.add] }
