@@ -14,7 +14,7 @@ import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
-import type { LockHolder } from '../workflows/contract/lock.ts'
+import type { HostLocks, HostLocksRequest, LockHolder } from '../workflows/contract/lock.ts'
 import type {
   EvidenceRequest,
   FleetLoaded,
@@ -42,6 +42,7 @@ import type {
 import { readPastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
 import { findLockHolder, whyUnlocked } from './holder.ts'
+import { readHostLocks } from './host-locks.ts'
 import { notifyChannels } from './notify.ts'
 import { preflight } from './preflight.ts'
 import { recordEvidence } from './put-on-record.ts'
@@ -62,6 +63,7 @@ export interface OwnActivities {
   readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
+  readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
   readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void>
   readonly 'quorate.probe': (request: MonitorRequest) => Promise<Availability | null>
   readonly 'quorate.watch': (request: MonitorRequest) => Promise<Availability | null>
@@ -86,6 +88,7 @@ export function createActivities(
     'quorate.notify': (request) => withRedaction(() => notify(request, options)),
     'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
     'quorate.holder': (request) => withRedaction(() => findLockHolder(options.client, request, heartbeats())),
+    'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),
     'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
     'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
     'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),
@@ -126,14 +129,14 @@ function activityFor(action: Action, { environment, client }: ActivityOptions): 
 
 function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Context): Attempt {
   const { workflowExecution, activityId, attempt, taskQueue } = context.info
+  const run = workflowExecution?.workflowId ?? ''
   return {
     id: `${workflowExecution?.runId ?? ''}.${activityId}`,
     number: attempt,
     ...(timeoutMs !== undefined && { timeoutMs }),
     signal: context.cancellationSignal,
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
-    whyUnlocked: (cluster, signal) =>
-      whyUnlocked(client, { cluster, run: workflowExecution?.workflowId ?? '' }, signal),
+    whyUnlocked: (cluster, signal) => whyUnlocked(client, { lock: { cluster }, run }, signal),
     callExternalActivity: (call, signal) => runElsewhere(client, taskQueue, call, signal),
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import { type LockAddress, lockId, lockLabel } from '../dsl/program/lock.ts'
 import type { LockHolder, LockMemo } from '../workflows/contract/lock.ts'
 import type { HolderRequest } from '../workflows/contract/run-api.ts'
 
@@ -11,39 +12,44 @@ export interface HolderWait {
 const pollMs = 300
 
 /**
- * Returns the run that holds a cluster's lock, or null. With `untilFree`, it first waits until the present holder has
+ * Returns the run that holds a lock, or null. With `untilFree`, it first waits until the present holder has
  * released the lock.
  */
 export async function findLockHolder(
   client: Client,
-  { cluster, untilFree }: HolderRequest,
+  { untilFree, ...address }: HolderRequest,
   waiting: HolderWait,
 ): Promise<LockHolder | null> {
-  let lock = await openLock(client, cluster)
+  let lock = await openLock(client, address)
   const awaited = untilFree ? lock?.runId : undefined
   while (lock && lock.runId === awaited) {
     waiting.heartbeat()
     await sleep(pollMs, undefined, { signal: waiting.signal })
-    lock = await openLock(client, cluster)
+    lock = await openLock(client, address)
   }
-  return lock ? { ...lock.memo, cluster, running: await isRunning(client, lock.memo) } : null
+  return lock ? holderOf(client, address, lock.memo) : null
+}
+
+export async function holderOf(client: Client, address: LockAddress, memo: LockMemo): Promise<LockHolder> {
+  const { run, key, runbook, by, sinceMs } = memo
+  return { run, key, runbook, by, sinceMs, ...address, running: await isRunning(client, memo) }
 }
 
 /**
- * Returns a sentence if the run does not hold the cluster's lock, and undefined if it does. Retries until the signal
+ * Returns a sentence if the run does not hold the lock, and undefined if it does. Retries until the signal
  * aborts while the server does not answer.
  */
 export async function whyUnlocked(
   client: Client,
-  { cluster, run }: { readonly cluster: string; readonly run: string },
+  { lock, run }: { readonly lock: LockAddress; readonly run: string },
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const holder = await untilAnswered(() => openLock(client, cluster), signal)
+  const holder = await untilAnswered(() => openLock(client, lock), signal)
   if (holder?.memo.run === run) return undefined
   const now = holder
     ? `${holder.memo.run}, started by ${holder.memo.by}, holds it`
     : 'nobody holds it, so the lock was ended by hand or never taken'
-  return `${run || 'The caller'} does not hold the lock of ${cluster}; ${now}. Start a new run after you have found out why.`
+  return `${run || 'The caller'} does not hold the lock of ${'place' in lock ? 'its hosts' : lockLabel(lock)}; ${now}. Start a new run after you have found out why.`
 }
 
 async function untilAnswered<Answer>(ask: () => Promise<Answer>, signal: AbortSignal): Promise<Answer> {
@@ -61,11 +67,16 @@ interface OpenLock {
   readonly memo: LockMemo
 }
 
-async function openLock(client: Client, cluster: string): Promise<OpenLock | undefined> {
-  const found = await describe(client, `quorate-lock/${cluster}`)
-  if (found?.status.name !== 'RUNNING') return undefined
-  const { run, key, runbook, by, sinceMs } = { ...nobody, ...found.memo }
-  return { runId: found.runId, memo: { run, key, runbook, by, sinceMs } }
+export async function openLock(client: Client, address: LockAddress): Promise<OpenLock | undefined> {
+  let found = await describe(client, lockId(address))
+  // A run that continues as new terminates its lock to replace it. The answer may be about the former of the two.
+  for (let former; found?.status.name === 'TERMINATED' && found.runId !== former;) {
+    former = found.runId
+    found = await describe(client, lockId(address))
+  }
+  return found?.status.name === 'RUNNING'
+    ? { runId: found.runId, memo: { ...nobody, ...found.memo } }
+    : undefined
 }
 
 const nobody: LockMemo = { run: 'unknown', key: '', runbook: 'unknown', by: 'unknown', sinceMs: 0 }

@@ -13,6 +13,8 @@ import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { Channels } from '../../worker/channels.ts'
 import { findLockHolder } from '../../worker/holder.ts'
+import { readHostLocks } from '../../worker/host-locks.ts'
+import type { HostLocksRequest } from '../../workflows/contract/lock.ts'
 import { notifyChannels } from '../../worker/notify.ts'
 import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, RunMemo, RunStatus } from '../../workflows/contract/run-api.ts'
 import type { ClusterSnapshot, Durations, Preview } from '../../workflows/contract/plan.ts'
@@ -178,6 +180,7 @@ export async function startTemporalWorld(
         'quorate.preview': (): Preview => ({ changes: [], complete: true }),
         'quorate.probe': beside,
         'quorate.watch': beside,
+        'quorate.hostLocks': (request: HostLocksRequest) => readHostLocks(env.client, request),
         'quorate.holder': (request: HolderRequest) =>
           findLockHolder(env.client, request, {
             signal: Context.current().cancellationSignal,

@@ -134,6 +134,8 @@ export interface RunIdentity {
   readonly hash: string
   /** The cluster whose lock the run holds. */
   readonly cluster?: string
+  /** The lock of a run without a cluster. `label` is the name, or some of the hosts. */
+  readonly lock?: { readonly kind: 'name' | 'hosts'; readonly label: string }
 }
 
 /**

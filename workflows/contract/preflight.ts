@@ -1,3 +1,4 @@
+import type { RunLock } from '../../dsl/program/lock.ts'
 import type { Json, Program, Quorum } from '../../dsl/program/program.ts'
 import type { RunIdentity, StepResult } from './ports.ts'
 
@@ -13,6 +14,8 @@ export interface PreflightRequest {
   readonly inputs: Readonly<Record<string, Json>>
   readonly startedAt: string
   readonly ended: EndedSteps
+  /** What a run without a cluster locks. */
+  readonly lock?: RunLock | undefined
   /** Also check the changes that the run can do without. */
   readonly optionalToo?: true
 }

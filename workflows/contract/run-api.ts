@@ -3,6 +3,7 @@ import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import type { UiPaths } from '../../dsl/pages/run-page.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
+import type { LockAddress, RunLock } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
 import type { EvidenceEntry } from './evidence-entry.ts'
@@ -94,7 +95,7 @@ export interface RunStatus {
   readonly plan?: string
   /** Set from the request to pause until `resume`. The run stops before its next step. */
   readonly paused?: { readonly by: string; readonly reason: string; readonly sinceMs: number }
-  /** The run that holds the cluster's lock, while this one waits for it. */
+  /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   readonly cancelRequested: boolean
   readonly decisions?: Offered
@@ -117,6 +118,8 @@ export interface PlanPin {
   /** The sha256 of the whole plan, in hex. */
   readonly sha256: string
   readonly fingerprint?: Fingerprint
+  /** For a run without a cluster: the `digest` of its lock. */
+  readonly lock?: string
 }
 
 /** The memo that a run can be started with. */
@@ -124,7 +127,7 @@ export interface RunMemo {
   /** The person who starts the run. By default the identity of the client. */
   readonly by?: string
   readonly reason?: string
-  /** Wait for the cluster's lock if another run holds it. By default the run ends then. */
+  /** Wait for the lock if another run holds it. By default the run ends then. */
   readonly wait?: boolean
   /** Measure the availability of the cluster during the run. The default is in the inventory. */
   readonly probe?: boolean
@@ -245,6 +248,8 @@ export interface LoadRequest {
   readonly reason?: string
   /** The workflow ID of the plan to carry out. */
   readonly planId?: string
+  /** The plan to carry out, if the client has its pin. */
+  readonly plan?: PlanPin
   /** The run may override guards. */
   readonly overrides?: true
 }
@@ -282,11 +287,21 @@ export interface LoadedRun {
   readonly reportUrl?: string
   /** True if the inventory asks to measure the availability during runs that change the cluster. */
   readonly probe?: boolean
+  /** What a run without a cluster locks. `digest` is the sha256 of this lock, the inputs and the hosts' entries. */
+  readonly lock?: RunLock & { readonly digest: string }
+  /** Set if a step names something that does not exist, or that the lock does not cover. The run ends at once. */
+  readonly refusal?: StartRefusal
+}
+
+/** The first step that would be refused, with the reasons of all. */
+export interface StartRefusal {
+  readonly step: string
+  readonly summary: string
+  readonly why: string
 }
 
 /** Input of the activity `quorate.holder`, which returns a `LockHolder`, or null if the lock is free. */
-export interface HolderRequest {
-  readonly cluster: string
+export type HolderRequest = LockAddress & {
   /** Return only after this lock is released. */
   readonly untilFree: boolean
 }

@@ -7,6 +7,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import { render } from '../../dsl/expression/expression.ts'
+import { identityOfLock } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -27,6 +28,7 @@ import { planDetails, planningDetails, startLines } from './plan-details.ts'
 import { planPorts } from './plan-ports.ts'
 import { makePlan } from './planner.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
+import { readHostLocks } from '../run/host-lock.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { takeOptions } from '../run/run-options.ts'
@@ -80,26 +82,34 @@ async function planned(
     run: { id, key },
     ...(by !== undefined && { by }),
   })
-  const { program, inputs, hash, heartbeatTimeoutMs } = loaded
+  const { program, inputs, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
   const [sight, holder, durations] = await Promise.all([
     cluster === undefined ? undefined : clusterStatusIn(cluster),
-    cluster === undefined || program.effect === 'read'
-      ? null
-      : activities['quorate.holder']({ cluster, untilFree: false }),
+    holderOf(loaded, cluster, key),
     activities['quorate.durations']({ runbook }),
   ])
-  const identity = { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) }
+  const identity = {
+    id,
+    key,
+    runbook,
+    hash,
+    ...(cluster !== undefined && { cluster }),
+    ...identityOfLock(lock),
+  }
   const startedAt = new Date(madeMs).toISOString()
   const preflight = (ended: EndedSteps) =>
-    runPreflight({ run: identity, program, inputs, startedAt, ended, optionalToo: true }, heartbeatTimeoutMs)
+    runPreflight(
+      { run: identity, program, inputs, startedAt, ended, lock, optionalToo: true },
+      heartbeatTimeoutMs,
+    )
   const made = await makePlan({
     program,
     given: { inputs, run: { id, runbook, startedAt } },
     ports: {
       ...planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
-      ...(loaded.preflight && { preflight }),
+      ...(loaded.preflight && refusal === undefined && { preflight }),
     },
     ...(sight !== undefined && { model: sight.model }),
     ...(cluster !== undefined && { locked: cluster }),
@@ -117,6 +127,8 @@ async function planned(
     madeMs,
     durations,
     ...made,
+    ...(refusal && { verdict: { kind: 'refused', ...refusal } }),
+    ...(lock && { lock }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
     ...(cluster !== undefined && { cluster }),
     ...(holder === null ? {} : { lockedBy: holder }),
@@ -138,6 +150,19 @@ function checked(request: Json): PlanRequest {
 function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   const name = program.cluster && render(program.cluster, { inputs, vars: {}, steps: {} })
   return typeof name === 'string' && name !== '' ? name : undefined
+}
+
+/** The run that holds a lock which this one would need. */
+async function holderOf(
+  { program, lock }: LoadedRun,
+  cluster: string | undefined,
+  key: string,
+): Promise<LockHolder | null> {
+  const { name, hosts, clusters = [] } = lock ?? {}
+  if (hosts !== undefined) return (await readHostLocks({ key, hosts, clusters })).holder ?? null
+  if (name !== undefined) return activities['quorate.holder']({ name, untilFree: false })
+  if (cluster === undefined || program.effect === 'read') return null
+  return activities['quorate.holder']({ cluster, untilFree: false })
 }
 
 /** Without an answer the plan is made all the same. Its steps say why the cluster cannot be read. */

@@ -1,6 +1,7 @@
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
+import { lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
@@ -83,8 +84,9 @@ function situation({
 const overrideLine = (used: OverrideUsed): string =>
   `⚠ **${escaped(overrideText(used), longText)}**, at “${escaped(used.summary)}”. The guard had refused: ${escaped(used.refusal, longText)}`
 
-function behind({ cluster, run, by, sinceMs }: LockHolder): string {
-  return `The cluster ${escaped(cluster)} is locked by the run ${escaped(run)} of ${escaped(by)} since ${isoTime(sinceMs)}.`
+function behind(holder: LockHolder): string {
+  const { cluster, run, by, sinceMs } = holder
+  return `${cluster === undefined ? '' : 'The cluster '}${escaped(lockLabel(holder))} is locked by the run ${escaped(run)} of ${escaped(by)} since ${isoTime(sinceMs)}.`
 }
 
 function waitingLines(waiting: Waiting): readonly string[] {

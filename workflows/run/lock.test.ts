@@ -11,11 +11,13 @@ import {
   type TemporalWorld,
   untilStatus,
 } from '../../test/replay/temporal-world.ts'
+import type { RunLock } from '../../dsl/program/lock.ts'
+import type { RunMemo } from '../contract/run-api.ts'
 import { campaignTest } from '../../test/support/breadth.ts'
 
 jest.setTimeout(60_000)
 
-/** The lock of a cluster, on a real Temporal server. */
+/** The locks of clusters, names and hosts, on a real Temporal server. */
 
 let world: TemporalWorld
 let cluster: string
@@ -177,6 +179,91 @@ describe('the lock is released', () => {
     await run.terminate()
     await expect((await world.start('holds')).result()).resolves.toMatchObject({ cluster })
   })
+})
+
+/** Starts a run without a cluster. */
+function startLocking(lock: RunLock, memo: RunMemo = {}, steps = [uses('a', 'do'), uses('b', 'do.more')]) {
+  const name = `locks-${randomUUID().slice(0, 8)}`
+  world.offer(program(name, steps), {}, { lock: { ...lock, digest: '' } })
+  return world.start(name, { memo })
+}
+
+const hostsFrom = (first: number, count: number): readonly string[] =>
+  Array.from({ length: count }, (_, index) => `${cluster}-h${first + index}`)
+
+describe('runs without a cluster', () => {
+  test('a name excludes the same name, and not the cluster of that name', async () => {
+    const first = await startLocking({ name: cluster })
+    const onCluster = await world.start('holds')
+    await Promise.all([untilHeld(first), untilHeld(onCluster)])
+    const end = await endOf(await startLocking({ name: cluster }))
+    expect(end).toMatchObject({ type: 'ClusterLocked', details: [{ holder: { run: first.workflowId } }] })
+    go()
+    await Promise.all([first.result(), onCluster.result()])
+  })
+
+  test('1,000 hosts exclude the runs with one of them or with their cluster, and no others', async () => {
+    const first = await startLocking({ hosts: hostsFrom(1, 1000), clusters: [cluster] })
+    await untilHeld(first)
+    const [overlapping, onCluster, beside, waiting] = await Promise.all([
+      startLocking({ hosts: hostsFrom(1000, 1000) }),
+      world.start('holds'),
+      startLocking({ hosts: hostsFrom(2001, 1000) }),
+      startLocking({ hosts: hostsFrom(500, 1) }, { wait: true }),
+    ])
+    expect((await endOf(overlapping)).message).toContain(
+      `${cluster}-h1000 is locked by the run ${first.workflowId}`,
+    )
+    expect((await endOf(onCluster)).message).toContain(`${cluster} is locked by the run ${first.workflowId}`)
+    await untilHeld(beside)
+    await untilStatus(
+      waiting,
+      'the run to queue',
+      ({ queuedBehind }) => queuedBehind?.run === first.workflowId,
+    )
+    go()
+    await Promise.all([first.result(), beside.result(), waiting.result()])
+    expect(await isFree(cluster)).toBe(true)
+  })
+
+  campaignTest('a run that waits for the cluster of a host holds none of its other hosts', async () => {
+    const onCluster = await world.start('holds')
+    await untilHeld(onCluster)
+    const waiting = await startLocking({ hosts: hostsFrom(1, 2), clusters: [cluster] }, { wait: true })
+    await untilStatus(waiting, 'the run to queue', ({ queuedBehind }) => queuedBehind?.cluster === cluster)
+    const other = await startLocking({ hosts: hostsFrom(2, 1) })
+    await untilHeld(other)
+    await other.terminate()
+    go()
+    await Promise.all([onCluster.result(), waiting.result()])
+  })
+
+  campaignTest(
+    'runs in a ring of hosts, which continue as new, all end and never share a host',
+    async () => {
+      const count = 8
+      const [begun, shared] = [new Set<number>(), [] as number[]]
+      world.on('do', ({ with: given, step }) => {
+        const index = Number(given['index'])
+        if (begun.has((index + 1) % count) || begun.has((index + count - 1) % count)) shared.push(index)
+        if (step === 'c') begun.delete(index)
+        else begun.add(index)
+        return {}
+      })
+      const runs = await Promise.all(
+        Array.from({ length: count }, (_, index) =>
+          startLocking(
+            { hosts: [...hostsFrom(index * 500, 500), ...hostsFrom(((index + 1) % count) * 500, 500)] },
+            { wait: true, continueAfterEvents: 1 },
+            ['a', 'b', 'c'].map((id) => uses(id, 'do', { index: String(index) })),
+          ),
+        ),
+      )
+      await Promise.all(runs.map((run) => run.result()))
+      expect(shared).toEqual([])
+    },
+    300_000,
+  )
 })
 
 campaignTest('the lock is never free while its run continues as new, again and again', async () => {

@@ -11,15 +11,14 @@ import {
   startChild,
   WorkflowIdReusePolicy,
 } from '@temporalio/workflow'
+import { type LockAddress, lockId, lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder, LockMemo } from '../contract/lock.ts'
 import type { HolderRequest } from '../contract/run-api.ts'
 
-export type LockWorkflow = (cluster: string) => Promise<void>
+export type LockWorkflow = typeof quorateLock
 export type Lock = ChildWorkflowHandle<LockWorkflow>
 
-export const releaseLock = defineSignal('release')
-
-export const lockId = (cluster: string): string => `quorate-lock/${cluster}`
+const releaseLock = defineSignal('release')
 
 type HolderActivities = { readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null> }
 
@@ -39,52 +38,70 @@ const { 'quorate.holder': awaitClosed } = proxyActivities<HolderActivities>({
 const orphanCheckEvery = '5s'
 
 /**
- * The lock of one cluster. It is held while this workflow runs, because Temporal runs only one workflow with the same
+ * The lock of a cluster, of a name or of a run's hosts. It is held while this workflow runs, because Temporal runs only one workflow with the same
  * id. Its parent is the run that holds the lock.
  *
  * Temporal asks to cancel this workflow when the parent's execution closes. That also happens when the run continues as
  * new, so this workflow ends only if the run itself has ended. The new execution replaces this workflow with
  * `TERMINATE_IF_RUNNING`. The server does that in one transaction, so the lock is never free in between.
  */
-export async function quorateLock(cluster: string): Promise<void> {
+export async function quorateLock(lock: string | LockAddress): Promise<void> {
+  const address = typeof lock === 'string' ? { cluster: lock } : lock
   const requested = { release: false, cancel: false }
   setHandler(releaseLock, () => void (requested.release = true))
   CancellationScope.current().cancelRequested.catch(() => void (requested.cancel = true))
   await CancellationScope.nonCancellable(async () => {
     await condition(() => requested.release || requested.cancel)
-    while (!requested.release && (await holderRuns(cluster)))
+    while (!requested.release && (await holderRuns(address)))
       await condition(() => requested.release, orphanCheckEvery)
   })
 }
 
-async function holderRuns(cluster: string): Promise<boolean> {
-  const holder = await askHolder({ cluster, untilFree: false })
+const readHolder = (address: LockAddress): Promise<LockHolder | null> =>
+  askHolder({ ...address, untilFree: false })
+
+async function holderRuns(address: LockAddress): Promise<boolean> {
+  const holder = await readHolder(address)
   return holder?.running === true
 }
 
 /** Throws `TakenError` if another run holds the lock. */
-export async function acquireLock(cluster: string, memo: LockMemo): Promise<Lock> {
+export async function acquireLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
   for (let attempt = 1; ; attempt++) {
-    const lock = await tryStart(cluster, memo, WorkflowIdReusePolicy.ALLOW_DUPLICATE)
+    const lock = await tryLock(address, memo)
     if (lock) return lock
-    const holder = await askHolder({ cluster, untilFree: false })
+    const holder = await readHolder(address)
     if (holder && (holder.running || attempt >= mostTries)) throw new TakenError(holder)
     await sleep(holder ? '500ms' : '50ms')
   }
 }
 
 /** Replaces the lock of the former execution, after the run continued as new. */
-export async function takeOverLock(cluster: string, memo: LockMemo): Promise<Lock> {
-  const holder = await askHolder({ cluster, untilFree: false })
-  if (!holder) return acquireLock(cluster, memo)
+export async function takeOverLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
+  const holder = await readHolder(address)
+  if (!holder) return acquireLock(address, memo)
   if (holder.key !== memo.key) throw new TakenError(holder)
-  const lock = await tryStart(cluster, memo, WorkflowIdReusePolicy.TERMINATE_IF_RUNNING)
-  return lock ?? acquireLock(cluster, memo)
+  const lock = await tryLock(address, memo, WorkflowIdReusePolicy.TERMINATE_IF_RUNNING)
+  return lock ?? acquireLock(address, memo)
 }
 
-/** Waits until the lock is released. Another run may take it first. */
-export async function untilFree(cluster: string): Promise<void> {
-  await awaitClosed({ cluster, untilFree: true })
+/** Waits until a holder has released its lock. Another run may take it first. */
+export async function untilFree({ cluster, name, place = 0 }: LockHolder): Promise<void> {
+  const address = cluster !== undefined ? { cluster } : name !== undefined ? { name } : { place }
+  await awaitClosed({ ...address, untilFree: true })
+}
+
+export async function releaseAll(locks: readonly Lock[]): Promise<void> {
+  await Promise.all(locks.map(release))
+}
+
+async function release(lock: Lock): Promise<void> {
+  try {
+    await lock.signal(releaseLock)
+    await lock.result()
+  } catch {
+    // The lock's workflow has ended already, so the lock is free.
+  }
 }
 
 export class TakenError extends Error {
@@ -98,21 +115,22 @@ export class TakenError extends Error {
 }
 
 /** The lock of a terminated run stays for a moment, until the server has asked it to cancel. */
-const mostTries = 20
+export const mostTries = 20
 
-async function tryStart(
-  cluster: string,
+/** Returns undefined if the lock is taken. */
+export async function tryLock(
+  address: LockAddress,
   memo: LockMemo,
-  workflowIdReusePolicy: WorkflowIdReusePolicy,
+  workflowIdReusePolicy: WorkflowIdReusePolicy = WorkflowIdReusePolicy.ALLOW_DUPLICATE,
 ): Promise<Lock | undefined> {
   try {
     return await startChild<LockWorkflow>('quorateLock', {
-      workflowId: lockId(cluster),
-      args: [cluster],
+      workflowId: lockId(address),
+      args: ['cluster' in address ? address.cluster : address],
       memo: { ...memo },
       parentClosePolicy: ParentClosePolicy.REQUEST_CANCEL,
       workflowIdReusePolicy,
-      staticSummary: `lock of ${cluster}, held by ${memo.run}`,
+      staticSummary: `lock of ${lockLabel({ ...memo, ...address })}, held by ${memo.run}`,
     })
   } catch (error) {
     if (error instanceof WorkflowExecutionAlreadyStartedError) return undefined

@@ -1,6 +1,8 @@
 import { CancelledFailure } from '@temporalio/common'
-import type { LockMemo } from '../contract/lock.ts'
+import { type LockAddress, lockLabel, type RunLock } from '../../dsl/program/lock.ts'
+import type { LockHolder, LockMemo } from '../contract/lock.ts'
 import { failure } from './end-failure.ts'
+import { acquireHosts, takeOverHosts } from './host-lock.ts'
 import { interruptible } from './interruptible.ts'
 import { acquireLock, type Lock, takeOverLock, TakenError, untilFree } from './lock.ts'
 import { memoOf } from './run-memo.ts'
@@ -9,19 +11,20 @@ import type { RunSession } from './run-session.ts'
 
 export interface LockRequest {
   readonly session: RunSession
-  readonly cluster: string
+  readonly lock: { readonly cluster: string } | RunLock
   readonly by: string
   /** The run has continued as new, and its former execution held the lock. */
   readonly continued: boolean
 }
 
-/** Takes the lock of a cluster. If another run holds it, this run waits for it or ends, as its memo says. */
-export async function holdLock({ session, cluster, by, continued }: LockRequest): Promise<Lock> {
+/** Takes the locks of a run. If another run holds one, this run waits for it or ends, as its memo says. */
+export async function holdLock({ session, lock, by, continued }: LockRequest): Promise<readonly Lock[]> {
   const { id, key, runbook } = session.identity
   const memo: LockMemo = { run: id, key, runbook, by, sinceMs: session.startedMs }
-  if (!continued) return firstLock(session, cluster, memo)
+  const { acquire, takeOver } = lockingOf(lock, memo)
+  if (!continued) return firstLock(session, acquire)
   try {
-    return await takeOverLock(cluster, memo)
+    return await takeOver()
   } catch (error) {
     throw error instanceof TakenError
       ? locked(error, 'This run has lost its lock. It stopped between two steps.')
@@ -29,27 +32,43 @@ export async function holdLock({ session, cluster, by, continued }: LockRequest)
   }
 }
 
-async function firstLock(session: RunSession, cluster: string, memo: LockMemo): Promise<Lock> {
+type Locking = () => Promise<readonly Lock[]>
+
+function lockingOf(lock: LockRequest['lock'], memo: LockMemo): Record<'acquire' | 'takeOver', Locking> {
+  const one = (address: LockAddress) => ({
+    acquire: async () => [await acquireLock(address, memo)],
+    takeOver: async () => [await takeOverLock(address, memo)],
+  })
+  if ('cluster' in lock) return one(lock)
+  const { name, hosts = [], clusters = [] } = lock
+  if (name !== undefined) return one({ name })
+  return {
+    acquire: () => acquireHosts({ hosts, clusters }, memo),
+    takeOver: () => takeOverHosts({ hosts, clusters }, memo),
+  }
+}
+
+async function firstLock(session: RunSession, acquire: Locking): Promise<readonly Lock[]> {
   for (;;) {
     if (session.cancelRequested) {
       throw new CancelledFailure('Cancelled while it waited for the lock. Nothing was touched.')
     }
     try {
-      const lock = await acquireLock(cluster, memo)
+      const locks = await acquire()
       session.queued(undefined)
-      return lock
+      return locks
     } catch (error) {
       if (!(error instanceof TakenError)) throw error
       if (memoOf().wait !== true) throw locked(error, advice)
       session.queued(error.holder)
-      await queue(session, cluster)
+      await queue(session, error.holder)
     }
   }
 }
 
-async function queue(session: RunSession, cluster: string): Promise<void> {
+async function queue(session: RunSession, holder: LockHolder): Promise<void> {
   try {
-    await interruptible(session, () => untilFree(cluster))
+    await interruptible(session, () => untilFree(holder))
   } catch (error) {
     if (!(error instanceof RunCancelled)) throw error
   }
@@ -61,5 +80,5 @@ const advice =
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()
   const who = `the run ${holder.run} (${holder.runbook}), started by ${holder.by} at ${since}`
-  return failure('ClusterLocked', `${holder.cluster} is locked by ${who}. ${consequence}`, { holder })
+  return failure('ClusterLocked', `${lockLabel(holder)} is locked by ${who}. ${consequence}`, { holder })
 }

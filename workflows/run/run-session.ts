@@ -14,6 +14,7 @@ import { type Availability, availabilityLines } from '../../dsl/inventory/availa
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
+import { identityOfLock } from '../../dsl/program/lock.ts'
 import { expired, together } from '../interpreter/approval.ts'
 import { checklist } from './checklist.ts'
 import type { LockHolder } from '../contract/lock.ts'
@@ -100,7 +101,7 @@ export class RunSession implements Decidable {
   get identity(): RunIdentity {
     const { workflowId: id, firstExecutionRunId: key, workflowType: runbook } = this.#info
     const cluster = this.#cluster === undefined ? {} : { cluster: this.#cluster }
-    return { id, key, runbook, hash: this.hash, ...cluster }
+    return { id, key, runbook, hash: this.hash, ...cluster, ...identityOfLock(this.#loaded?.lock) }
   }
 
   get phase(): RunPhase {

@@ -11,10 +11,11 @@ import {
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import { render } from '../../dsl/expression/expression.ts'
+import { lockLabel } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { requireSameCluster } from './as-planned.ts'
 import { type Monitor, startMonitor } from './monitor.ts'
-import type { LoadedRun, LoadRequest, RunResult } from '../contract/run-api.ts'
+import type { LoadedRun, LoadRequest, RunResult, StartRefusal } from '../contract/run-api.ts'
 import { withSteps } from './during.ts'
 import { announceWaits, withEndAnnounced } from './announce.ts'
 import { openChatRefusals } from './chat-refusals.ts'
@@ -24,7 +25,7 @@ import { canBeHandedOver } from './history.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { keepEvidence } from './keep-evidence.ts'
-import { type Lock, releaseLock } from './lock.ts'
+import { type Lock, releaseAll } from './lock.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
@@ -93,23 +94,31 @@ async function run(
   const carried = before ?? (await firstCarried(session, given))
   session.loaded(carried.loaded, carried.cluster)
   keepEvidence(session, carried.loaded)
-  const { announces, plan, recovers } = carried.loaded
+  const { announces, plan, recovers, lock, refusal } = carried.loaded
+  if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
   if (plan !== undefined) upsertMemo({ plan })
   if (announces !== undefined) {
     void announceWaits(session, announces)
     openChatRefusals(session)
   }
-  const lock = await lockOf(session, carried, before !== undefined)
-  if (before === undefined) await asPlanned(session, lock)
+  if (refusal !== undefined) throw ending(session, refusedAtStart(refusal))
+  const locks = await locksOf(session, carried, before !== undefined)
+  if (before === undefined) await asPlanned(session, locks)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
   const end = await interpreted({ session, carried, input, monitor, override })
   const measured = monitor && (await monitor.end())
   if (measured) session.measured(withSteps(measured, session.status().view.steps))
-  await release(lock)
+  await releaseAll(locks)
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
 }
+
+const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, { kind: 'done' }> => ({
+  kind: 'failed',
+  failure: { kind: 'refused', step, summary, message: why },
+  tally: { done: [], unsure: [], undone: [] },
+})
 
 /** The figures come from the record, so that they are the same everywhere. Without them the run ends all the same. */
 async function noteRecovery(session: RunSession): Promise<void> {
@@ -122,12 +131,13 @@ async function noteRecovery(session: RunSession): Promise<void> {
 }
 
 async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
-  const { by, reason, override } = memoOf()
+  const { by, reason, override, plan } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
     ...given,
     ...(override !== undefined && { overrides: true }),
+    ...(plan?.lock !== undefined && { plan }),
     run: { id, key },
     ...(by !== undefined && { by }),
     ...(reason !== undefined && { reason }),
@@ -163,17 +173,17 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   )
 }
 
-async function lockOf(session: RunSession, carried: Carried, continued: boolean): Promise<Lock | undefined> {
+async function locksOf(session: RunSession, carried: Carried, continued: boolean): Promise<readonly Lock[]> {
   const { cluster, loaded } = carried
-  if (cluster === undefined || loaded.program.effect === 'read') return undefined
-  return holdLock({ session, cluster, by: loaded.by, continued })
+  const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
+  return lock === undefined ? [] : holdLock({ session, lock, by: loaded.by, continued })
 }
 
-async function asPlanned(session: RunSession, lock: Lock | undefined): Promise<void> {
+async function asPlanned(session: RunSession, locks: readonly Lock[]): Promise<void> {
   try {
     await requireSameCluster(session.identity)
   } catch (error) {
-    await release(lock)
+    await releaseAll(locks)
     throw error
   }
 }
@@ -192,7 +202,10 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
   const startedAt = new Date(startedMs).toISOString()
   const preflight = (ended: RunState['results']) =>
     interruptible(session, () =>
-      runPreflight({ run: session.identity, program, inputs, startedAt, ended }, heartbeatTimeoutMs),
+      runPreflight(
+        { run: session.identity, program, inputs, startedAt, ended, lock: loaded.lock },
+        heartbeatTimeoutMs,
+      ),
     )
   const ports = new TemporalPorts({
     session,
@@ -234,16 +247,6 @@ async function continueRunAsNew(
   const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
   if (asked) return monitor.again(measured)
   await continued(measured)
-}
-
-async function release(lock: Lock | undefined): Promise<void> {
-  if (!lock) return
-  try {
-    await lock.signal(releaseLock)
-    await lock.result()
-  } catch {
-    // The lock's workflow has ended already, so the lock is free.
-  }
 }
 
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {

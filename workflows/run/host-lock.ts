@@ -1,0 +1,74 @@
+import { proxyActivities, sleep } from '@temporalio/workflow'
+import { hostLockPlaces, type RunLock } from '../../dsl/program/lock.ts'
+import type { HostLocks, HostLocksRequest, LockMemo } from '../contract/lock.ts'
+import { failure } from './end-failure.ts'
+import { acquireLock, type Lock, mostTries, releaseAll, takeOverLock, TakenError, tryLock } from './lock.ts'
+
+/**
+ * The lock of a run's hosts is one workflow, however many they are. It has one of the numbered places, and its memo
+ * lists the hosts. A run first takes a place and then reads all others. So of two runs with a common host, at least one
+ * sees the other. A run gets all its locks or none, and holds none while it waits, so runs cannot deadlock.
+ */
+
+type Activities = { readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks> }
+
+export const { 'quorate.hostLocks': readHostLocks } = proxyActivities<Activities>({
+  summary: 'see who has locked the hosts',
+  startToCloseTimeout: '1m',
+  retry: { initialInterval: '300ms', maximumInterval: '5s' },
+})
+
+/** Locks the hosts and the clusters that they belong to. Throws `TakenError` if another run holds one of them. */
+export async function acquireHosts(lock: RunLock, memo: LockMemo): Promise<readonly Lock[]> {
+  const { hosts = [], clusters = [] } = lock
+  for (let attempt = 1; ; attempt++) {
+    const { holder, free } = await readHostLocks({ key: memo.key, hosts, clusters })
+    if (holder && (holder.running || attempt >= mostTries)) throw new TakenError(holder)
+    if (!holder && free === undefined)
+      throw failure(
+        'RunFailed',
+        `${hostLockPlaces} runs have locked hosts, which is the limit. Nothing was touched. Start again when one has ended.`,
+      )
+    const place =
+      holder || free === undefined ? undefined : await tryLock({ place: free }, { ...memo, ...lock })
+    if (place && (await isAlone(hosts, memo.key))) return withClusters(place, clusters, memo)
+    if (place) await releaseAll([place])
+    await sleep(100 + Math.floor(Math.random() * 400))
+  }
+}
+
+/** Of runs that took their places at the same moment, the one with the lowest key waits for the others to leave. */
+async function isAlone(hosts: readonly string[], key: string): Promise<boolean> {
+  for (let attempt = 1; attempt <= 5; attempt++) {
+    const { holder } = await readHostLocks({ key, hosts, clusters: [] })
+    if (!holder || holder.key < key) return !holder
+    await sleep('200ms')
+  }
+  return false
+}
+
+async function withClusters(
+  place: Lock,
+  clusters: readonly string[],
+  memo: LockMemo,
+): Promise<readonly Lock[]> {
+  const locks = [place]
+  try {
+    for (const cluster of clusters) locks.push(await acquireLock({ cluster }, memo))
+    return locks
+  } catch (error) {
+    await releaseAll(locks)
+    throw error
+  }
+}
+
+/** Replaces the locks of the former execution, after the run continued as new. */
+export async function takeOverHosts(lock: RunLock, memo: LockMemo): Promise<readonly Lock[]> {
+  const { hosts = [], clusters = [] } = lock
+  const { own } = await readHostLocks({ key: memo.key, hosts, clusters: [] })
+  const places =
+    own === undefined
+      ? await acquireHosts({ hosts }, { ...memo, clusters })
+      : [await takeOverLock({ place: own }, { ...memo, ...lock })]
+  return [...places, ...(await Promise.all(clusters.map((cluster) => takeOverLock({ cluster }, memo))))]
+}
