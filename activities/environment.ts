@@ -16,7 +16,7 @@ export interface EnvironmentOptions {
   readonly ssh?: HostsOptions
   /** The addresses that HTTP requests may go to. */
   readonly http?: Allowed
-  readonly kinds?: ReadonlyMap<string, ClusterKind>
+  readonly kinds?: ReadonlyMap<string, () => ClusterKind>
 }
 
 export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment {

@@ -23,7 +23,7 @@ export async function loadActions(
     ? readSpecs()
     : import('../activities/catalogue.ts').then(({ catalogue }) => catalogue)
   const catalogue = await builtIn
-  const directories = directoriesIn(environment['QUORATE_ACTIONS'] ?? joinedUp(environment)?.actions ?? '')
+  const directories = actionDirectories(environment)
   if (directories.length === 0) return { catalogue, problems: [] }
   const { loadOwn } = await import('../worker/own-actions.ts')
   const { actions, problems } = await loadOwn(directories, catalogue)
@@ -32,6 +32,9 @@ export async function loadActions(
     problems,
   }
 }
+
+export const actionDirectories = (environment: NodeJS.ProcessEnv): readonly string[] =>
+  directoriesIn(environment['QUORATE_ACTIONS'] ?? joinedUp(environment)?.actions ?? '')
 
 async function readSpecs(): Promise<Catalogue> {
   const specs: readonly ActionSpec[] = JSON.parse(await readFile(builtSpecs, 'utf8'))

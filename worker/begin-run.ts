@@ -22,6 +22,8 @@ import { recordBeginning } from './put-on-record.ts'
 
 export interface BeginOptions {
   readonly catalogue: Catalogue
+  /** Throws `InputError` if the file of one of these actions was edited, and the worker cannot follow. */
+  readonly refuseOutdated?: (actions: readonly string[]) => void
   readonly environment: Environment
   readonly client: Client
   /** Directories with runbooks. */
@@ -81,6 +83,7 @@ async function withContext(
 ): Promise<LoadedRun> {
   const { client, attributes, heartbeatTimeoutMs, policy: readPolicy, ui, recordUrl } = options
   refuseSecrets(loaded)
+  options.refuseOutdated?.(Object.keys(loaded.program.actions))
   const [person, policy] = await Promise.all([by ?? starterOf(client, run), readPolicy()])
   const unmet = [
     ...new Set(unanswerable(loaded.program, policy, person)),

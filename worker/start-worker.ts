@@ -3,8 +3,6 @@ import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/work
 import { catalogue } from '../activities/catalogue.ts'
 import { allowedAddresses } from '../activities/common/http/allowed.ts'
 import { createEnvironment } from '../activities/environment.ts'
-import { kindFrom } from '../activities/custom/custom-kind.ts'
-import { actionFrom } from '../activities/custom/custom-action.ts'
 import { readRecovery } from '../audit/report/build.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { keepCatalogue } from './keep-catalogue.ts'
@@ -20,6 +18,7 @@ import { loadPolicy } from './policy.ts'
 import { loadOwn } from './own-actions.ts'
 import { ownRunbooks } from './runbooks.ts'
 import { searchAttributes } from './search-attributes.ts'
+import { serveOwn } from './serve-own.ts'
 import { workflowTime } from './workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
@@ -87,12 +86,9 @@ async function serve(
   const { namespace } = temporal
   const own = await loadOwn(configuration.actions, catalogue)
   own.problems.forEach(say)
-  const actions = new Map([
-    ...catalogue,
-    ...own.actions.map((action) => [action.spec.name, actionFrom(action)] as const),
-  ])
+  const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
   const environment = createEnvironment({
-    kinds: new Map(own.kinds.map((kind) => [kind.name, kindFrom(kind, actions)])),
+    kinds,
     loadInventory: async () => learnInventory(await loadInventory(inventory)),
     record: record.port,
     http: allowedAddresses(configuration.http),
@@ -116,6 +112,7 @@ async function serve(
     activities: createActivities({
       ...shared,
       environment,
+      refuseOutdated,
       policy: () => loadPolicy(configuration.policy),
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),

@@ -1,7 +1,10 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
-import { refusalsOfRecovery, refusalsOfStop, whyOfAnother } from './custom-kind.ts'
+import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
+import { inspectMembers } from './cluster-inspect.ts'
+import { whyOfAnother } from './custom-kind.ts'
+import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 
 /** The members m1, m2, … on h1, h2, …, by whether they serve. */
 const members = (states: readonly MemberStatus['serves'][]): readonly MemberStatus[] =>
@@ -29,7 +32,7 @@ test.each<[readonly MemberStatus['serves'][], readonly string[]]>([
   [['no', 'no', 'yes', 'yes', 'yes'], []],
   [['unknown', 'no', 'yes', 'yes', 'yes'], ['health']],
 ])('a stop of the first of %j is refused by %j', (states, guards) => {
-  expect(refusalsOfStop(members(states), 'h1').map(({ guard }) => guard)).toEqual(guards)
+  expect(refusalsOfStop('majority', members(states), 'h1').map(({ guard }) => guard)).toEqual(guards)
 })
 
 test.each<[readonly MemberStatus['serves'][], boolean]>([
@@ -38,7 +41,51 @@ test.each<[readonly MemberStatus['serves'][], boolean]>([
   [['no', 'unknown', 'yes'], false],
   [['unknown', 'unknown', 'unknown'], false],
 ])('the quorum of %j is known to be lost: %s', (states, lost) => {
-  expect(refusalsOfRecovery(members(states)).length === 0).toBe(lost)
+  expect(refusalsOfRecovery('majority', members(states)).length === 0).toBe(lost)
+})
+
+/** One letter for each member: `y` serves, `n` is down, `u` is unknown. A capital letter leads. */
+const written = (letters: string): readonly MemberStatus[] =>
+  members(letters.split('').map((one) => (/y/i.test(one) ? 'yes' : /n/i.test(one) ? 'no' : 'unknown'))).map(
+    (member, at) => ({ ...member, isLeader: /[A-Z]/.test(letters.charAt(at)) }),
+  )
+
+test.each<[SafetyRule, string, readonly string[]]>([
+  ['majority', 'yY', ['quorum']],
+  ['primary', 'yY', []],
+  ['primary', 'Yyy', ['quorum']],
+  ['primary', 'Uyy', ['quorum']],
+  ['primary', 'yyy', ['quorum']],
+  ['primary', 'yYu', ['health']],
+  ['primary', 'nYu', []],
+  ['primary', 'yU', ['health', 'quorum']],
+  ['primary', 'YYy', ['leader']],
+  [{ atLeast: 1 }, 'yy', []],
+  [{ atLeast: 1 }, 'yyn', ['health']],
+  [{ atLeast: 3 }, 'yyy', ['quorum']],
+  [{ atLeast: 2 }, 'nyu', ['quorum']],
+])('under %j, a stop of the first of %s is refused by %j', (rule, letters, guards) => {
+  expect(refusalsOfStop(rule, written(letters), 'h1').map(({ guard }) => guard)).toEqual(guards)
+})
+
+test.each<[SafetyRule, string, boolean]>([
+  ['primary', 'nyy', true],
+  ['primary', 'uyy', false],
+  [{ atLeast: 2 }, 'nnu', true],
+  [{ atLeast: 1 }, 'nnu', false],
+])('under %j, %s is known to be broken: %s', (rule, letters, lost) => {
+  expect(refusalsOfRecovery(rule, written(letters)).length === 0).toBe(lost)
+})
+
+test.each<[SafetyRule, string, object]>([
+  ['majority', 'yyy', { healthy: true, margin: 1, leader: '' }],
+  ['majority', 'YYy', { healthy: false, leader: '', problems: ['m1 and m2 each say that they lead.'] }],
+  ['primary', 'yY', { healthy: true, margin: 1, leader: 'm2', byName: { m2: { host: 'h2' } } }],
+  ['primary', 'yyy', { healthy: false, margin: -1 }],
+  [{ atLeast: 2 }, 'yyyyn', { healthy: false, margin: 2 }],
+])('cluster.inspect under %j of %s', async (rule, letters, expected) => {
+  const context = { members: async () => written(letters), rule: () => rule }
+  expect(await inspectMembers('c', context as never)).toMatchObject(expected)
 })
 
 test('a spare of one cluster is left alone if it is a member of another of that kind', () => {

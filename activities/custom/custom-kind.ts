@@ -1,7 +1,8 @@
 import { asText } from '../../dsl/expression/expression.ts'
-import type { OwnKind } from '../../dsl/compile/own-kind.ts'
+import { type OwnKind, requiredInputs } from '../../dsl/compile/own-kind.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import { standingUnder } from '../../dsl/inventory/safety-rule.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { Action, ActionContext } from '../engine/action/action.ts'
 import { asJson } from '../common/as-json.ts'
@@ -10,14 +11,23 @@ import { checkHost, clusterNamed, memberOn } from '../common/look-up.ts'
 import { withinTime } from '../common/within-time.ts'
 import { checkTwice } from './check-twice.ts'
 import { inventoryHash } from './inventory-hash.ts'
+import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 import type { ClusterKind, Refusal } from '../engine/action/kind.ts'
 
-/** Makes a kind from the file of a user. A quorum is more than half of the members in the inventory. */
-export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<string, Action>): ClusterKind {
+/** Makes a kind from the file of a user. Its rule counts the members in the inventory. */
+export function kindFrom(
+  { title, rule, ...names }: OwnKind,
+  actions: ReadonlyMap<string, Action>,
+): ClusterKind {
   const [member, spare] = [actionNamed(actions, names.member), actionNamed(actions, names.spare)]
-  const membersOf = (context: ActionContext, { members }: Cluster): Promise<readonly MemberStatus[]> =>
-    Promise.all(Object.entries(members).map(([name, host]) => statusOf(context, member, name, host)))
+  const membersOf = (context: ActionContext, cluster: Cluster): Promise<readonly MemberStatus[]> =>
+    Promise.all(
+      Object.entries(cluster.members).map(([name, host]) =>
+        statusOf(context, member, name, { cluster: cluster.name, host }),
+      ),
+    )
   return {
+    rule,
     members: membersOf,
     async guardDisruption(context, disruption) {
       if (!('host' in disruption))
@@ -25,6 +35,7 @@ export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<stri
       const { host } = disruption
       const cluster = clusterNamed(context.inventory, disruption.cluster)
       checkHost(cluster, host)
+      const place = { cluster: cluster.name, host }
       const shared = whyOfAnother(context.inventory, cluster, host)
       if (shared !== undefined)
         throw new RefusedError(`${title} on ${host} was not taken out of service: ${shared}`, {
@@ -34,13 +45,13 @@ export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<stri
         const seen = await membersOf(context, cluster)
         const listed = seen.find((each) => each.host === host)
         // A member that has just joined is still a spare in the inventory.
-        const { serves } = listed ?? (await statusOf(context, member, title, host))
+        const { serves } = listed ?? (await statusOf(context, member, title, place))
         const matters = listed ? serves !== 'no' : serves === 'yes'
         return {
           what: `${listed?.name ?? title} on ${host} was not taken out of service`,
           refusals: [
-            ...refusalsOfStop(seen, host),
-            ...(matters ? await ownWord(context, spare, host, serves) : []),
+            ...refusalsOfStop(rule, seen, host),
+            ...(matters ? await ownWord(context, spare, place, serves) : []),
           ],
         }
       })
@@ -50,20 +61,21 @@ export function kindFrom({ title, ...names }: OwnKind, actions: ReadonlyMap<stri
       checkTwice(context, async () => {
         const seen = await membersOf(context, clusterNamed(context.inventory, name))
         const well = seen.filter(({ healthy }) => healthy)
-        if (well.length >= quorumOf(seen))
+        if (standingUnder(rule, seen).margin >= 0)
           throw new RefusedError(
             `${name} has not lost its quorum: ${well.map(({ name: one }) => one).join(', ')} are healthy. Nothing was done.`,
             { guard: 'living' },
           )
         return {
           what: `It is unknown whether ${name} has lost its quorum`,
-          refusals: refusalsOfRecovery(seen),
+          refusals: refusalsOfRecovery(rule, seen),
         }
       }),
     async snapshot(context, cluster) {
       const seen = await membersOf(context, cluster)
       return {
         model: {
+          ...(rule !== 'majority' && { needs: standingUnder(rule, seen).needs }),
           leader: seen.find(({ isLeader }) => isLeader)?.name ?? '',
           members: seen.map(({ name, host, version, healthy }) => ({
             name,
@@ -100,8 +112,6 @@ function actionNamed(actions: ReadonlyMap<string, Action>, name: string): Action
   return action
 }
 
-const quorumOf = (members: readonly unknown[]): number => Math.floor(members.length / 2) + 1
-
 /** Returns the reason why a host that is only a spare of this cluster must be left alone, or `undefined`. Pure. */
 export function whyOfAnother(
   { clusters }: Pick<Inventory, 'clusters'>,
@@ -115,49 +125,13 @@ export function whyOfAnother(
   return other && `it is ${memberOn(other, host)} of ${other.name}. Name that cluster in the run.`
 }
 
-/**
- * Returns why it is unknown whether the quorum is lost. Quorate cannot fence another system, so only a person can vouch
- * for members that are not known to be down, by overriding `quorum`. Pure.
- */
-export function refusalsOfRecovery(seen: readonly MemberStatus[]): readonly Refusal[] {
-  if (seen.filter(({ serves }) => serves !== 'no').length < quorumOf(seen)) return []
-  const whys = seen.filter(({ serves }) => serves === 'unknown').map(({ why }) => why.replace(/\.$/, ''))
-  const wayOut =
-    'Unhealthy is not down. If these members certainly serve nobody, start the run with --override quorum.'
-  return [{ guard: 'quorum', why: `${whys.join('; ')}. ${wayOut}` }]
-}
-
-/** Returns the reasons why the members of the inventory cannot spare the one on a host. Pure. */
-export function refusalsOfStop(seen: readonly MemberStatus[], host: string): readonly Refusal[] {
-  const target = seen.find((member) => member.host === host)
-  if (target === undefined) return []
-  const others = seen.filter((member) => member !== target)
-  const unwell = others.filter(({ healthy }) => !healthy)
-  const whys = unwell.map(({ why }) => why.replace(/\.$/, '')).join('; ')
-  const left = others.length - unwell.length
-  const quorum = quorumOf(seen)
-  return [
-    ...(target.serves !== 'no' && unwell.length > 0
-      ? [{ guard: 'health', why: `the others must all be well, and ${whys}.` } as const]
-      : []),
-    ...(left < quorum
-      ? [
-          {
-            guard: 'quorum',
-            why: `${left} of ${seen.length} members would be left, and the quorum is ${quorum}.`,
-          } as const,
-        ]
-      : []),
-  ]
-}
-
 async function ownWord(
   context: ActionContext,
   spare: Action,
-  host: string,
+  place: Place,
   serves: MemberStatus['serves'],
 ): Promise<readonly Refusal[]> {
-  const asked = await attempt(() => ask(context, spare, host))
+  const asked = await attempt(() => ask(context, spare, place))
   const answer =
     'value' in asked ? recordOf(asked.value) : { why: `${spare.name} could not be asked: ${asked.why}` }
   if (answer['spare'] === true) return []
@@ -170,11 +144,12 @@ async function statusOf(
   context: ActionContext,
   action: Action,
   name: string,
-  host: string,
+  place: Place,
 ): Promise<MemberStatus> {
+  const { host } = place
   const known = { name, host, isLearner: false, lag: 0 }
   try {
-    const { healthy, down, why, leader, version } = recordOf(await ask(context, action, host))
+    const { healthy, down, why, leader, version } = recordOf(await ask(context, action, place))
     const reason = asText(asJson(why ?? '')) || 'it is not healthy'
     return {
       ...known,
@@ -202,10 +177,13 @@ async function statusOf(
 
 const timeoutMs = 15_000
 
-function ask(context: ActionContext, action: Action, host: string): Promise<unknown> {
+type Place = { readonly cluster: string; readonly host: string }
+
+function ask(context: ActionContext, action: Action, place: Place): Promise<unknown> {
+  const input = requiredInputs(action).includes('cluster') ? place : { host: place.host }
   return withinTime(
     { ms: timeoutMs, signal: context.signal },
-    (signal) => action.prepare({ host }).run({ ...context, timeoutMs, signal }),
+    (signal) => action.prepare(input).run({ ...context, timeoutMs, signal }),
     () => new ActionError(`${action.name} did not answer within ${timeoutMs / 1000} s.`),
   )
 }

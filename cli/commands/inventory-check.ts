@@ -1,5 +1,6 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { type Command, UsageError, unknownName } from '../command.ts'
+import { actionDirectories } from '../action-specs.ts'
+import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { wrapped } from '../view/terminal.ts'
@@ -9,7 +10,8 @@ export const inventoryCheck: Command = {
   usage: '[CLUSTER] [--inventory FILE]',
   summary: 'compare the inventory with the hosts and members',
   details: `The command reads --inventory, QUORATE_INVENTORY, the inventory of a running \`quorate up\`, or inventory.yaml. It
-changes nothing. It says whether this machine reaches each member directly or through SSH. Exit code 1 means that
+changes nothing. It says whether this machine reaches each member directly or through SSH. A cluster of another
+kind is asked through the kind's action in QUORATE_ACTIONS, which runs with this shell's secrets. Exit code 1 means that
 something differs, 2 that the file is invalid.`,
   flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' } },
   positionals: { min: 0, max: 1 },
@@ -18,6 +20,8 @@ something differs, 2 that the file is invalid.`,
     const { loadInventory } = await import('../../worker/inventory.ts')
     const inventory = await loadInventory(file)
     const clusters = chosen(inventory, positionals[0])
+    const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
+    const { checkOwnKind } = await import('../../activities/custom/check-kind.ts')
     const { createEnvironment } = await import('../../activities/environment.ts')
     const { checkInventory } = await import('../../activities/etcd/check/check.ts')
     const { describeRoutes, findRoutes } = await import('../../activities/etcd/check/routes.ts')
@@ -26,14 +30,21 @@ something differs, 2 that the file is invalid.`,
     const actionEnvironment = createEnvironment({
       loadInventory: () => Promise.resolve(inventory),
       record: unrecorded,
+      ...(!clusters.every(isEtcd) && { kinds: await loadKinds(environment) }),
     })
     try {
       const differences = (
         await withRedaction(() =>
-          Promise.all(clusters.map((cluster) => checkInventory(actionEnvironment, cluster))),
+          Promise.all(
+            clusters.map((cluster) =>
+              (isEtcd(cluster) ? checkInventory : checkOwnKind)(actionEnvironment, cluster),
+            ),
+          ),
         )
       ).flat()
-      const routes = (await Promise.all(clusters.map((name) => findRoutes(actionEnvironment, name)))).flat()
+      const routes = (
+        await Promise.all(clusters.filter(isEtcd).map((name) => findRoutes(actionEnvironment, name)))
+      ).flat()
       if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
       if (flags.on('json'))
         terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes }, null, 2))
@@ -54,14 +65,16 @@ something differs, 2 that the file is invalid.`,
   },
 }
 
-/** Returns the named cluster, or all that run etcd. */
+/** Returns the named cluster, or all. */
 function chosen({ clusters }: Inventory, name: string | undefined): readonly string[] {
-  if (name === undefined)
-    return Object.values(clusters)
-      .filter(({ kind }) => kind === undefined)
-      .map((cluster) => cluster.name)
+  if (name === undefined) return Object.keys(clusters)
   if (clusters[name] === undefined) throw unknownName('cluster', name, Object.keys(clusters))
-  const { kind } = clusters[name]
-  if (kind !== undefined) throw new UsageError(`${name} runs ${kind}, and this command is for etcd.`)
   return [name]
+}
+
+async function loadKinds(environment: NodeJS.ProcessEnv) {
+  const { catalogue } = await import('../../activities/catalogue.ts')
+  const { loadOwn } = await import('../../worker/own-actions.ts')
+  const { serveOwn } = await import('../../worker/serve-own.ts')
+  return serveOwn(await loadOwn(actionDirectories(environment), catalogue), catalogue).kinds
 }

@@ -16,13 +16,35 @@ const catalogue = new Map([
   action('mq.stop', 'change', `spare: ${boolean}`),
   action('mq.text', 'read', 'spare: { description: d }'),
 ])
-const kind = (member: string, spare: string) =>
-  readOwnKind('mq.yaml', `kind: 1\nname: mq\ntitle: MQ\nmember: ${member}\nspare: ${spare}\n`, catalogue)
+const kind = (member: string, spare: string, more = '') =>
+  readOwnKind(
+    'mq.yaml',
+    `kind: 1\nname: mq\ntitle: MQ\nmember: ${member}\nspare: ${spare}\n${more}`,
+    catalogue,
+  )
 
 test('names the two actions that look at a member', () => {
   expect(kind('mq.member', 'mq.spare')).toEqual({
     ok: true,
-    value: { file: 'mq.yaml', name: 'mq', title: 'MQ', member: 'mq.member', spare: 'mq.spare' },
+    value: {
+      file: 'mq.yaml',
+      name: 'mq',
+      title: 'MQ',
+      rule: 'majority',
+      member: 'mq.member',
+      spare: 'mq.spare',
+    },
+  })
+})
+
+test.each([
+  ['primary', /mq.member must have the output "leader"/],
+  ['{ atLeast: 0 }', /\b1\b/],
+  ['2', /majority/],
+  ['majorty', /majority/],
+])('refuses the rule %s', (rule, expected) => {
+  expect(kind('mq.member', 'mq.spare', `rule: ${rule}`)).toMatchObject({
+    problems: [{ message: expect.stringMatching(expected) }],
   })
 })
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { SafetyRule } from '../inventory/safety-rule.ts'
 import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
 import { recordOf } from '../util/json.ts'
 import { suggest } from '../util/near.ts'
@@ -13,7 +14,8 @@ export interface OwnKind {
   readonly file: string
   readonly name: string
   readonly title: string
-  /** The names of the two actions. Each gets the input `host`. */
+  readonly rule: SafetyRule
+  /** The names of the two actions. Each gets the input `host`, and `cluster` if it needs that. */
   readonly member: string
   readonly spare: string
 }
@@ -25,6 +27,15 @@ export const ownKindSchema = z.strictObject({
     .regex(/^[a-z][a-z0-9-]*$/, { error: 'A name has only small letters, digits and dashes: rabbitmq.' })
     .describe('The name for `kind` in the inventory.'),
   title: z.string().min(1).describe('The name of the system, as people write it: RabbitMQ.'),
+  rule: z
+    .union([
+      z.enum(['majority', 'primary']),
+      z.strictObject({ atLeast: z.int().min(1).max(1000).describe('So many members must stay healthy.') }),
+    ])
+    .describe(
+      'What must be left when a member goes out of service. majority: more than half of the members. primary: the one member that leads, so only a replica may go. { atLeast: 2 }: so many members.',
+    )
+    .default('majority'),
   member: z
     .string()
     .describe(
@@ -49,10 +60,14 @@ export function readOwnKind(file: string, text: string, catalogue: Catalogue): C
   const { source, root } = yaml.value
   const shaped = checkShape(source, root, ownKindSchema, 'a kind')
   if (!shaped.ok) return shaped
+  const needed =
+    shaped.value.rule === 'primary'
+      ? { ...outputs, member: { ...outputs.member, leader: 'boolean' } }
+      : outputs
   const problems = (['member', 'spare'] as const).flatMap((key): readonly Problem[] => {
     const name = shaped.value[key]
     const action = catalogue.get(name)
-    const message = action === undefined ? `There is no action "${name}".` : whyUnfit(action, outputs[key])
+    const message = action === undefined ? `There is no action "${name}".` : whyUnfit(action, needed[key])
     if (message === undefined) return []
     const hint = action === undefined ? suggest(name, catalogue.keys()) : undefined
     return [problemAt(source, nodeAt(root, [key]).range, { code: 'WRONG_VALUE', message, hint })]
@@ -61,14 +76,19 @@ export function readOwnKind(file: string, text: string, catalogue: Catalogue): C
   return problems.length > 0 ? { ok: false, problems } : { ok: true, value: { file, ...kind } }
 }
 
+export const requiredInputs = ({ input }: Pick<ActionSpec, 'input'>): readonly unknown[] =>
+  Array.isArray(input['required']) ? input['required'] : []
+
 function whyUnfit(
   { name, effect, input, output }: ActionSpec,
   needed: Readonly<Record<string, string>>,
 ): string | undefined {
   if (effect !== 'read') return `${name} may ${effect} something, but this action must only read.`
-  const required = Array.isArray(input['required']) ? input['required'] : []
-  if (!('host' in recordOf(input['properties'])) || required.some((key) => key !== 'host'))
-    return `${name} must have the input "host", and need no other.`
+  if (
+    !('host' in recordOf(input['properties'])) ||
+    requiredInputs({ input }).some((key) => key !== 'host' && key !== 'cluster')
+  )
+    return `${name} must have the input "host", and need no other but "cluster".`
   const fields = recordOf(output['properties'])
   const missing = Object.entries(needed).find(([key, type]) => recordOf(fields[key])['type'] !== type)
   return missing && `${name} must have the output "${missing[0]}" of the type ${missing[1]}.`

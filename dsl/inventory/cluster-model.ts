@@ -6,6 +6,8 @@ export interface ClusterModel {
   readonly members: readonly ModelMember[]
   /** The name of the leader. Empty if the cluster will elect a new one. */
   readonly leader: string
+  /** The number of voters that must serve. Default: more than half. */
+  readonly needs?: number
 }
 
 export interface ModelMember {
@@ -29,10 +31,10 @@ export interface ModelStanding {
   readonly margin: number
 }
 
-export function standingOf({ members }: ClusterModel): ModelStanding {
+export function standingOf({ members, needs }: ClusterModel): ModelStanding {
   const voting = members.filter(({ learner }) => !learner)
   const up = voting.filter((member) => member.up).length
-  return { voters: voting.length, up, margin: up - (Math.floor(voting.length / 2) + 1) }
+  return { voters: voting.length, up, margin: up - (needs ?? Math.floor(voting.length / 2) + 1) }
 }
 
 /** True if two models have the same members and leader, including staged versions. */

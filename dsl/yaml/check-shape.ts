@@ -142,7 +142,13 @@ function complaintOf({ node }: Context, issue: Issue, path: Path): ProblemDetail
     return { code: 'WRONG_TYPE', message, hint: unquoted(given, issue.expected) ?? schemaMessage(issue) }
   }
   const types = issue.code === 'invalid_union' ? issue.errors.flatMap(expectedType) : []
-  if (types.length > 0) return { code: 'WRONG_TYPE', message: `${subject} must be ${types.join(' or ')}.` }
+  if (issue.code === 'invalid_union' && types.length > 0) {
+    const values = issue.errors
+      .flat()
+      .flatMap((one) => (one.code === 'invalid_value' && one.path.length === 0 ? one.values : []))
+    const options = [...(values.length > 0 ? [oneOf(values)] : []), ...types]
+    return { code: 'WRONG_TYPE', message: `${subject} must be ${options.join(' or ')}.` }
+  }
   if (issue.code === 'invalid_value') {
     const message = `${subject} must be ${oneOf(issue.values)}.`
     return { code: 'WRONG_VALUE', message, hint: similarValue(given, issue.values) }

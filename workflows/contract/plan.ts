@@ -137,7 +137,12 @@ export interface PreviewRequest {
 
 export interface Preview {
   /** The answer of the engine's guard now. Missing if no guard applies. */
-  readonly guard?: { readonly passes: true } | { readonly passes: false; readonly why: string }
+  readonly guard?:
+    | { readonly passes: true }
+    /** `byState`: the refusal follows from how the members are, which a change of a user may alter. */
+    | { readonly passes: false; readonly why: string; readonly byState?: true }
+  /** Set for a command, request or action of a user. The plan cannot predict what it does to the members. */
+  readonly ofUser?: true
   /** The output of the action, if its effect is there already. */
   readonly there?: Json
   readonly changes: readonly PlannedChange[]

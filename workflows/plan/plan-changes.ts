@@ -7,6 +7,8 @@ import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 /** Plans the steps that change something. Their actions are previewed. */
 export class PlanChanges {
   readonly #lines: PlanLines
+  /** The summary of the last step so far whose effect on the members cannot be predicted. */
+  #unpredicted: string | undefined
 
   constructor(lines: PlanLines) {
     this.#lines = lines
@@ -29,7 +31,11 @@ export class PlanChanges {
     const preview = await start.ports.preview(call, notes.model, [])
     const doubt = doubtOf(input) ?? this.#lines.doubt
     const refusal = refusalOf(preview)
-    if (refusal !== undefined) {
+    if (preview.guard?.passes === false && preview.guard.byState && this.#unpredicted !== undefined)
+      notes.leaveOpen(
+        `Whether the guard allows “${call.summary}”, because “${this.#unpredicted}” is done before. As things are now: ${preview.guard.why}`,
+      )
+    else if (refusal !== undefined) {
       const isGuarded = preview.guard?.passes === false && here.happens === 'yes' && notes.membersAsNow
       if ((isGuarded || this.#lines.isCertain(here)) && input.doubt === undefined) {
         const previewed = { ...details, with: input.value, preview: shown(preview) }
@@ -45,7 +51,7 @@ export class PlanChanges {
     if (there === undefined) this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
     else this.#lines.setOutput(step, here, there, doubt)
     const standing = notes.follow(preview, here.path, call.summary)
-    if (there === undefined || doubt !== undefined) this.#lines.changedBy(step, here)
+    if (there === undefined || doubt !== undefined) this.#changedBy(step, here, preview)
     this.#lines.add(step, here, {
       ...details,
       with: input.value,
@@ -66,8 +72,13 @@ export class PlanChanges {
     if (missing.some((name) => targets.has(name)))
       notes.unsure(`the target of “${call.summary}” is not known yet`)
     this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
-    this.#lines.changedBy(step, here)
+    this.#changedBy(step, here, preview)
     this.#lines.add(step, here, { ...details, ...(standing !== undefined && { standing }) })
+  }
+
+  #changedBy(step: UsesStep, here: PlanContext, { ofUser }: Preview): void {
+    this.#lines.changedBy(step, here)
+    if (ofUser) this.#unpredicted = this.#lines.summary(step, here)
   }
 }
 
@@ -80,6 +91,7 @@ const refusalOf = ({ guard, stopped }: Preview): Preview['stopped'] =>
 const shown = ({
   model: _model,
   meanwhile: _meanwhile,
+  ofUser: _ofUser,
   there,
   ...preview
 }: Preview): NonNullable<PlannedStep['preview']> => ({

@@ -245,6 +245,20 @@ describe('a plan ends at', () => {
     expect((await play(steps, { ...played, previews })).verdict).toEqual({ kind: 'ready' })
   })
 
+  test('a guard after a change of a user only if no state of the members could satisfy it', async () => {
+    const steps = program('p', [uses('b', 'do'), uses('d', 'do.more')])
+    const guard = { passes: false, why: 'it is the primary' } as const
+    const planned = (first: Partial<Preview>, second: Partial<Preview>) =>
+      play(steps, { previews: { do: first, 'do.more': second } })
+    expect(await planned({ ofUser: true }, { guard: { ...guard, byState: true } })).toMatchObject({
+      verdict: { kind: 'ready' },
+      open: [expect.stringMatching(/^Whether the guard allows “do more”, because “do” .*it is the primary/)],
+    })
+    expect((await planned({ ofUser: true }, { guard })).verdict.kind).toBe('refused')
+    const skipped = { ofUser: true, there: {} } as const
+    expect((await planned(skipped, { guard: { ...guard, byState: true } })).verdict.kind).toBe('refused')
+  })
+
   test('no check after a change, because that may turn out differently', async () => {
     const { verdict, open } = await play(
       program('p', [

@@ -3,6 +3,7 @@ import type { ActionSpec, JsonSchema, PreconditionSpec } from '../../../dsl/prog
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
+import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
@@ -34,6 +35,8 @@ export interface ActionContext extends SystemClients {
   host(name: string, at?: string): RemoteHost
   /** Returns the state of every member of a cluster, whatever it runs. */
   members(cluster: string): Promise<readonly MemberStatus[]>
+  /** Returns the rule that keeps a cluster safe. */
+  rule(cluster: string): SafetyRule
   /** Sends an HTTP request from the worker. */
   http(request: HttpRequest): Promise<HttpAnswer>
   /** Runs an activity of other workers, once for each key, and returns its result. */
@@ -79,6 +82,8 @@ export interface Action extends ActionSpec {
    * Completes the partial output that a runbook's test gives. Needed where fields of the output depend on each other.
    */
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
+  /** A user has described it in a file. */
+  readonly ofUser?: true
   /** Checks an input. Throws an `InputError` that names every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */

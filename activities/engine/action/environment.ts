@@ -18,8 +18,8 @@ export interface Environment {
   hosts(inventory: Inventory): Hosts
   readonly system: BuiltInSystem
   readonly http: SendHttp
-  /** The kinds of clusters that users have described, by name. */
-  readonly kinds: ReadonlyMap<string, ClusterKind>
+  /** The kinds of clusters that users have described, by name. Each call reads the file. Throws `InputError`. */
+  readonly kinds: ReadonlyMap<string, () => ClusterKind>
   /** Closes all connections. */
   close(): Promise<void>
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
+import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import type { ClusterSnapshot } from '../../../workflows/contract/plan.ts'
 import type { ActionContext, Disruption, Pause, Removal, DataCopy } from './action.ts'
@@ -15,6 +16,8 @@ export interface Refusal {
  * `RefusedError`, or return the refusals that a person has overridden.
  */
 export interface ClusterKind {
+  /** Default: `majority`. */
+  readonly rule?: SafetyRule
   /** Before a member goes out of service: checks that the cluster can do without it. */
   guardDisruption(
     context: ActionContext,

@@ -248,6 +248,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     },
     host: (name, at) => hostsAt(name, at).host(name, { ...scope, onCommand: withPrograms(at) }),
     ...environment.system.clients(inventory, record.recorder),
+    rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
   const host: ActionContext['host'] = (name, at) =>

@@ -11,7 +11,7 @@ export function kindOf(
   name: string,
 ): ClusterKind {
   const { kind } = clusterNamed(inventory, name)
-  const found = kind === undefined ? system.kind : kinds.get(kind)
+  const found = kind === undefined ? system.kind : kinds.get(kind)?.()
   if (found) return found
   const known = [system.name, ...kinds.keys()].join(', ')
   throw new InputError(

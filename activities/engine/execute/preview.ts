@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Json } from '../../../dsl/program/program.ts'
+import { overrideRisk } from '../../../dsl/policy/guards.ts'
 import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
 import type { FailureKind } from '../../../workflows/contract/ports.ts'
@@ -10,7 +11,7 @@ import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
 import { runGuards, harms } from './guards.ts'
-import { ActionError } from '../../common/failure.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
 import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
 import { createReadingContext } from './reading-context.ts'
 
@@ -20,6 +21,16 @@ import { createReadingContext } from './reading-context.ts'
  * result of a change. Throws the signal's reason if the preview was cancelled.
  */
 export async function previewAction(
+  action: Action,
+  asked: PreviewRequest,
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<Preview> {
+  const ofUser = action.ofUser ?? action.typedByStep
+  return { ...(await previewChanges(action, asked, environment, signal)), ...(ofUser && { ofUser }) }
+}
+
+async function previewChanges(
   action: Action,
   asked: PreviewRequest,
   environment: Environment,
@@ -126,7 +137,9 @@ async function verdict({ action, prepared, context, environment }: Previewing): 
     await runGuards(action, prepared, context, environment)
     return { passes: true }
   } catch (error) {
-    return { passes: false, why: stopped(action, error).message }
+    const guard = error instanceof RefusedError ? (error.guard ?? '') : ''
+    const byState = guard === 'living' || overrideRisk(guard) !== undefined
+    return { passes: false, why: stopped(action, error).message, ...(byState && { byState }) }
   }
 }
 

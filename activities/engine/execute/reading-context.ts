@@ -54,6 +54,7 @@ export async function createReadingContext(
     host: (name, at) =>
       previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record),
     ...environment.system.previewClients(inventory, record),
+    rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
   const withPrograms = environment.system.prepareCommands({
