@@ -61,7 +61,7 @@ type End = Pick<PlayedRun, 'end' | 'message' | 'decisionError'> & Partial<Pick<P
 async function endOf(run: Promise<RunEnd>): Promise<End> {
   try {
     const end = await run
-    if (end.kind === 'done') return { end: 'done', message: '', outputs: end.outputs }
+    if (end.kind === 'done') return { end: 'done', message: end.message ?? '', outputs: end.outputs }
     return { end: end.kind, message: describeEnd(end) }
   } catch (error) {
     if (error instanceof TooManyCalls)

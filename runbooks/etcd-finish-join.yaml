@@ -99,8 +99,7 @@ steps:
     steps:
       - name: 'inventory: ${{ member.name }} is on ${{ member.peerHost }}'
         uses: inventory.add
-        with:
-          { cluster: '${{ inputs.cluster }}', member: '${{ member.name }}', host: '${{ member.peerHost }}' }
+        with: { cluster: '${{ inputs.cluster }}', member: '${{ member.name }}', host: '${{ member.peerHost }}' }
 
   - id: after
     name: look at every member once more

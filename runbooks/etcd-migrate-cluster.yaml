@@ -73,12 +73,7 @@ steps:
         name: '${{ turn.host }}: check that ${{ turn.member }} can run there'
         uses: etcd.destination.check
         with:
-          {
-            cluster: '${{ inputs.cluster }}',
-            member: '${{ turn.member }}',
-            host: '${{ turn.host }}',
-            matching: true,
-          }
+          { cluster: '${{ inputs.cluster }}', member: '${{ turn.member }}', host: '${{ turn.host }}', matching: true }
         onFailure: fail
       - name: '${{ turn.host }} can take ${{ turn.member }}'
         onFailure: fail

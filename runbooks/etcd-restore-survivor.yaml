@@ -257,11 +257,7 @@ steps:
           - name: 'inventory: ${{ other.member }} is gone'
             uses: inventory.remove
             with:
-              {
-                cluster: '${{ inputs.cluster }}',
-                member: '${{ other.member }}',
-                keepHost: '${{ other.reachable }}',
-              }
+              { cluster: '${{ inputs.cluster }}', member: '${{ other.member }}', keepHost: '${{ other.reachable }}' }
 
       - uses: etcd.backup
         with: { cluster: '${{ inputs.cluster }}' }

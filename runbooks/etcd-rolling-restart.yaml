@@ -101,12 +101,7 @@ steps:
       - id: restart
         name: '${{ member.name }}: restart etcd on ${{ member.host }}'
         uses: service.restart
-        with:
-          {
-            cluster: '${{ inputs.cluster }}',
-            host: '${{ member.host }}',
-            alone: '${{ steps.before.voters == 1 }}',
-          }
+        with: { cluster: '${{ inputs.cluster }}', host: '${{ member.host }}', alone: '${{ steps.before.voters == 1 }}' }
         undo:
           - name: '${{ member.name }}: see that etcd runs on ${{ member.host }}'
             uses: service.start

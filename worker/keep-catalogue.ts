@@ -9,7 +9,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { cataloguePage } from '../workflows/catalogue/catalogue-page.ts'
 import { compiledOnce } from './load.ts'
-import { readRunbooks, type RunbookOnDisk } from './runbooks.ts'
+import { isRunbook, readRunbooks, type RunbookOnDisk } from './runbooks.ts'
 
 export interface CatalogueOptions {
   readonly client: Client
@@ -86,7 +86,7 @@ async function pageOf(
 ): Promise<string> {
   const programs: Program[] = []
   const problems = typeof clusters === 'string' ? [clusters] : []
-  for (const name of new Set(sources.map((source) => source.name))) {
+  for (const name of new Set(sources.filter(isRunbook).map((source) => source.name))) {
     // Compiling all runbooks at once would hold up the heartbeats of running steps.
     await pause(undefined, { signal })
     try {

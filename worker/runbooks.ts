@@ -28,16 +28,21 @@ export interface RunbookFound extends RunbookOnDisk {
 /** Returns the directory with the runbooks of Quorate. */
 export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
 
-/** Reads all runbooks in the directories, sorted by directory and name. Other YAML files are skipped. */
+/** Reads all runbooks and parts in the directories and in their `parts`, sorted by directory and name. Other YAML files are skipped. */
 export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
-  const files = await Promise.all([...new Set(directories)].map(runbookFilesIn))
+  const files = await Promise.all(
+    [...new Set(directories.flatMap((one) => [one, join(one, 'parts')]))].map(runbookFilesIn),
+  )
   const sources = await Promise.all(files.flat().map(readRunbook))
   return sources.filter(({ text }) => !isSettingsFile(text))
 }
 
 /** Recognises an inventory, a policy or an action by its required keys. */
 const isSettingsFile = (text: string): boolean =>
-  !/^["']?runbook["']? *:/im.test(text) && /^["']?(inventory|roles|action|kind)["']? *:/im.test(text)
+  !/^["']?(runbook|part)["']? *:/im.test(text) && /^["']?(inventory|roles|action|kind)["']? *:/im.test(text)
+
+/** A part can only be called. */
+export const isRunbook = ({ text }: RunbookOnDisk): boolean => !/^["']?part["']? *:/m.test(text)
 
 /** The last source of each file. Every run reads all runbooks, and they rarely change. */
 const cache = new Map<string, RunbookOnDisk>()
@@ -62,7 +67,7 @@ export async function findRunbooks(
 ): Promise<readonly RunbookFound[]> {
   const sources = await readRunbooks(directories)
   const library = libraryOf(sources)
-  return sources.map((source) => compiled(source, catalogue, library))
+  return sources.filter(isRunbook).map((source) => compiled(source, catalogue, library))
 }
 
 export function compiled(source: RunbookOnDisk, catalogue: Catalogue, library: Library): RunbookFound {
@@ -96,6 +101,7 @@ export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, 
 export function runbookNamed(name: string, sources: readonly RunbookOnDisk[], catalogue: Catalogue): Program {
   const [first, second] = sources.filter((source) => source.name === name)
   if (!first) throw new InputError(unknown(name, sources))
+  if (!isRunbook(first)) throw new InputError(`"${name}" is a part. Start a runbook that calls it.`)
   if (second)
     throw new InputError(
       `Two runbooks have the name "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
@@ -108,7 +114,7 @@ export function runbookNamed(name: string, sources: readonly RunbookOnDisk[], ca
 }
 
 function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
-  const names = sources.map((source) => source.name)
+  const names = sources.filter(isRunbook).map((source) => source.name)
   const hint = suggest(name, names) ?? 'This worker has no runbooks.'
   const own = hint.startsWith('Did you mean')
     ? ''

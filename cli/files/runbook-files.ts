@@ -21,12 +21,12 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
   let cache: { readonly key: string; readonly found: readonly RunbookFound[] } | undefined
   return async () => {
     const catalogue = await loadActionSpecs(environment)
-    const { compiled, libraryOf, readRunbooks } = await import('../../worker/runbooks.ts')
+    const { compiled, isRunbook, libraryOf, readRunbooks } = await import('../../worker/runbooks.ts')
     const sources = await readRunbooks(await directoriesOf(environment))
     const key = JSON.stringify(sources)
     if (cache?.key === key) return cache.found
     const library = libraryOf(sources)
-    cache = { key, found: sources.map((source) => compiled(source, catalogue, library)) }
+    cache = { key, found: sources.filter(isRunbook).map((source) => compiled(source, catalogue, library)) }
     return cache.found
   }
 }
@@ -41,12 +41,13 @@ export async function loadLocalRunbook(
   readonly texts: ReadonlyMap<string, string>
 }> {
   const catalogue = await loadActionSpecs(environment)
-  const { compiled, libraryOf, readRunbooks, textsOf } = await import('../../worker/runbooks.ts')
+  const { compiled, isRunbook, libraryOf, readRunbooks, textsOf } = await import('../../worker/runbooks.ts')
   const sources = await readRunbooks(await directoriesOf(environment))
-  const source = sources.find((source) => source.name === name)
+  const runbooks = sources.filter(isRunbook)
+  const source = runbooks.find((source) => source.name === name)
   return {
     found: source && compiled(source, catalogue, libraryOf(sources)),
-    names: sources.map((source) => source.name),
+    names: runbooks.map((source) => source.name),
     texts: textsOf(sources),
   }
 }

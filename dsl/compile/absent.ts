@@ -1,20 +1,23 @@
 import type { TypeScope } from './compiler.ts'
-import type { ReadStep } from './step-kind.ts'
+import type { StepKind } from './runbook-schema.ts'
+import { ownFields, type CompileContext } from './step-site.ts'
+import { entryOf } from '../yaml/yaml-node.ts'
 
 /** The scope after a step. Values from inside a step that may not have run cannot be read. */
-export function scopeAfter(before: TypeScope, inner: TypeScope, step: ReadStep): TypeScope {
-  const reason = whyAbsent(step)
+export function scopeAfter(context: CompileContext, inner: TypeScope, kind: StepKind): TypeScope {
+  const reason = whyAbsent(context, kind)
   return reason === undefined
     ? inner
-    : leaveScope(before, inner, (path) => `${path} may be missing: ${reason}.`)
+    : leaveScope(context.scope, inner, (path) => `${path} may be missing: ${reason}.`)
 }
 
-function whyAbsent({ kind, source }: ReadStep): string | undefined {
+function whyAbsent(context: CompileContext, kind: StepKind): string | undefined {
   const step = kind === 'steps' || kind === 'forEach' || kind === 'parallel' ? 'the group' : 'the step'
-  if (source.if !== undefined) return `${step} has an "if"`
-  if (source.rescue !== undefined) return `${step} may fail and be rescued`
-  if (source.skippable) return `${step} may be skipped`
-  return source.onFailure === 'continue' ? `${step} may fail while the run continues` : undefined
+  const { skippable, onFailure } = ownFields(context)
+  if (entryOf(context.node, 'if')) return `${step} has an "if"`
+  if (entryOf(context.node, 'rescue')) return `${step} may fail and be rescued`
+  if (skippable) return `${step} may be skipped`
+  return onFailure === 'continue' ? `${step} may fail while the run continues` : undefined
 }
 
 /** The outer scope, with a reason for each value of the inner scope that cannot be read any more. */

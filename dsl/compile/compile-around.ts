@@ -35,6 +35,7 @@ export function compileAround(context: CompileContext, body: StepBody): Around {
     compileInner(withLocal(context, body, { outcome: text }, ended), always, {
       ...inner('always'),
       within: 'always',
+      cannotEnd: true,
     })
   return {
     ...(rescuing !== undefined && { rescue: rescuing.steps }),

@@ -5,15 +5,23 @@ import { compileCondition } from './compile-expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain, outputType, pin, type Compiler, type TypeScope } from './compiler.ts'
+import { takenInputs } from './given-inputs.ts'
 import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
 import type { Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
-import { durationOf, optionalText, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
+import {
+  durationOf,
+  optionalText,
+  rejectKey,
+  withOutputs,
+  type StepBody,
+  type CompileContext,
+} from './step-site.ts'
 import { dyn, typeOfSchema, type Type } from '../expression/types.ts'
 import { isReturns, schemaOfReturns } from '../program/returned.ts'
 import { recordOf } from '../util/json.ts'
-import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, entriesOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the steps that run an action: `uses` and `gate`. */
 
@@ -25,10 +33,37 @@ export function usesBody(context: CompileContext, source: StepSource['uses']): S
   if (notAllowed !== undefined) complain(compiler, name.range, notAllowed)
   const given = compileWith(context, 'uses', action)
   return {
-    fields: { kind: 'uses', uses: source.uses, with: templatesOf(given) },
+    fields: {
+      kind: 'uses',
+      uses: source.uses,
+      with: templatesOf(given),
+      ...problemFields(context, source, action),
+    },
     scope: withOutputs(scope, source.id, outputOf(context, action, given)),
     changes: action?.effect !== 'read',
   }
+}
+
+/** In `checks`, a step fails if its action finds problems. */
+function problemFields(
+  context: CompileContext,
+  { allowProblems }: StepSource['uses'],
+  action: ActionSpec | undefined,
+) {
+  if (action === undefined) return {}
+  const findsProblems = 'problems' in recordOf(action.output['properties'])
+  const message = findsProblems
+    ? 'Only in "checks" does a step fail for the problems that it finds.'
+    : `"${action.name}" has no output "problems".`
+  if (context.block.inChecks && findsProblems)
+    return allowProblems === true ? {} : { failsOnProblems: optionalText(context, 'else') }
+  for (const key of ['else', 'allowProblems'])
+    rejectKey(context, key, {
+      code: 'STEP_KEY',
+      message,
+      hint: 'Use an "assert", or a "switch" with "else".',
+    })
+  return {}
 }
 
 const defaultGateTimeoutMs = 300_000
@@ -49,7 +84,7 @@ export function gateBody(context: CompileContext, source: StepSource['gate']): S
   const withGate: TypeScope = { ...scope, locals: { ...scope.locals, gate: output } }
   const condition = until && compileCondition({ compiler, scope: withGate }, until)
   const gateTimeoutMs = durationOf(context, 'timeout', source.timeout) ?? defaultGateTimeoutMs
-  const stableMs = compileStable(context, gateTimeoutMs)
+  const stableMs = compileStable(context, source.timeout?.includes('${{') ? Infinity : gateTimeoutMs)
   const everyMs = durationOf(context, 'every', source.every) ?? defaultGateIntervalMs
   const fields = condition && {
     kind: 'gate' as const,
@@ -88,12 +123,17 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
 }
 
 /** Compiles `with`. If it is missing, problems are reported at the key of the step's kind. */
-export function compileInputsOf(context: CompileContext, kind: 'uses' | 'gate' | 'call'): CompiledTemplate {
-  const { node } = context
+export function compileInputsOf(
+  context: CompileContext,
+  kind: 'uses' | 'gate' | 'call',
+  needed: readonly string[],
+): CompiledTemplate {
+  const { compiler, block, node } = context
   const given = childOf(node, 'with')
   const head = entryOf(node, given === undefined ? kind : 'with')?.keyRange ?? node.range
-  const map: YamlNode = given?.kind === 'map' ? given : { kind: 'map', range: head, entries: [] }
-  return { ...compileTemplate(context, map), node: { ...map, range: head } }
+  const missing = needed.filter((name) => entryOf(given, name) === undefined)
+  const entries = [...takenInputs(compiler, block, missing), ...entriesOf(given)]
+  return compileTemplate(context, { kind: 'map', range: head, entries })
 }
 
 export function templatesOf({ entries = new Map() }: CompiledTemplate): Readonly<Record<string, Template>> {
@@ -105,12 +145,18 @@ function compileWith(
   kind: 'uses' | 'gate',
   action: ActionSpec | undefined,
 ): CompiledTemplate {
-  const given = compileInputsOf(context, kind)
+  const given = compileInputsOf(context, kind, action === undefined ? [] : neededBy(action))
   if (action !== undefined) {
     for (const { range, complaint } of findingsIn(given, action.input))
       complain(context.compiler, range, complaint)
   }
   return given
+}
+
+/** The guard of a disruption needs the cluster, if the runbook has one. */
+function neededBy({ input: { required, properties }, effect }: ActionSpec): readonly string[] {
+  const guarded = effect === 'disrupt' && 'cluster' in recordOf(properties) ? ['cluster'] : []
+  return [...guarded, ...(Array.isArray(required) ? required.map(String) : [])]
 }
 
 /** The type of an action's output. Each step may declare a part of it in `returns`. */

@@ -6,7 +6,7 @@ import { checkValue, expectedValue } from '../program/inputs.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
-import { withOutputs, type StepBody, type CompileContext } from './step-site.ts'
+import { ownFields, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { dyn, typeText, type Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
@@ -18,14 +18,18 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
     prefix: `${key}/`,
     inUndo: block.inUndo,
     ignoreUndo: block.inUndo || block.within === 'always',
+    onFailure: ownFields(context).onFailure,
     ...(block.within !== undefined && { within: block.within }),
   }
   const callee = compiler.shared.compileCallee(compiler, source.call, childOf(node, 'call') ?? node, inner)
-  const given = compileInputsOf(context, 'call')
+  const needed = Object.entries(callee?.inputs ?? {}).flatMap(([name, { required }]) =>
+    required ? [name] : [],
+  )
+  const given = compileInputsOf(context, 'call', needed)
   const after = withOutputs(scope, source.id, callee?.type ?? dyn)
   if (callee === undefined) return { fields: undefined, scope: after, changes: true }
   checkGiven(compiler, given, callee.inputs)
-  const { title, inputs, quorum, effect, steps, outputs, cluster } = callee
+  const { title, inputs, quorum, effect, steps, outputs, output, cluster, isPart } = callee
   const changes = effect !== 'read'
   return {
     fields: {
@@ -37,6 +41,8 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
       quorum,
       steps,
       outputs,
+      ...(output !== undefined && { output }),
+      ...(isPart && { part: true }),
       ...(cluster === undefined || !changes ? {} : { cluster }),
     },
     scope: after,
@@ -91,6 +97,7 @@ function isAssignable({ type: wanted, required }: InputSpec, type: Type): boolea
   if (type.kind === 'dyn') return true
   if (type.kind === 'null') return !required
   if (wanted === 'integer') return type.kind === 'int'
+  if (wanted === 'map') return type.kind === 'map' || type.kind === 'object'
   if (wanted === 'boolean') return type.kind === 'bool'
   if (wanted === 'list') return type.kind === 'list' && (type.of.kind === 'string' || type.of.kind === 'dyn')
   const isAmount = wanted === 'duration' || wanted === 'bytes'

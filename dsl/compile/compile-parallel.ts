@@ -1,9 +1,12 @@
 import { complain, type BlockContext, type TypeScope } from './compiler.ts'
-import type { StepBody, CompileContext } from './step-site.ts'
+import { withGiven } from './given-inputs.ts'
+import { listsIn, type StepBody, type CompileContext } from './step-site.ts'
 import { childOf, entriesOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles `parallel` steps. A branch can read values from before the step, but not those of other branches. */
-export function parallelBody({ scope, node, block, key, compileInner }: CompileContext): StepBody {
+export function parallelBody(context: CompileContext): StepBody {
+  const { scope, node, key, compileInner } = context
+  const block = withGiven(context.compiler, node, context.block)
   const items = itemsOf(childOf(node, 'parallel'))
   const given = items.map(givenBy)
   const branches = items.map((item, index) => {
@@ -28,6 +31,7 @@ export const parallelBlock = (block: BlockContext, { vars }: TypeScope, prefix: 
   ...block,
   prefix,
   within: block.within ?? 'parallel',
+  cannotEnd: true,
   readOnlyVars: new Set(Object.keys(vars)),
 })
 
@@ -41,7 +45,7 @@ function givenBy(step: YamlNode): Absent {
   const reason = (path: string) => `${path} belongs to another branch, which runs at the same time.`
   const own: Absent = Object.fromEntries(variables.map((path) => [path, reason(path)]))
   if (id !== undefined) own[`steps.${id}`] = `${reason(`steps.${id}`)} Read it after the parallel step.`
-  const inner = ['steps', 'parallel', 'rescue', 'always'].flatMap((name) => itemsOf(childOf(step, name)))
+  const inner = listsIn(step).flatMap(itemsOf)
   return Object.assign(own, ...inner.map(givenBy))
 }
 

@@ -1,17 +1,22 @@
 import { checkShape } from '../yaml/check-shape.ts'
 import { compileInputs } from './compile-inputs.ts'
-import { collectIds, compileSteps } from './compile-steps.ts'
-import { compileTemplate } from './compile-template.ts'
-import { complain, type BlockContext, type Compiler, type TypeScope, type ScopeContext } from './compiler.ts'
+import { compileCluster, compileLock } from './compile-lock.ts'
+import { compileSections } from './compile-sections.ts'
+import { collectIds } from './compile-steps.ts'
+import { checkAllTaken, withGiven } from './given-inputs.ts'
+import { readsByTemplate } from '../expression/expression.ts'
+import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
+import { type BlockContext, type Compiler, type TypeScope, type ScopeContext } from './compiler.ts'
 import type { Effect, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
-import { runbookSchema, type RunbookSource } from './runbook-schema.ts'
-import { dyn, fieldName, objectType, typeOfInput, typeText, type Type } from '../expression/types.ts'
+import { partSchema, runbookSchema, type RunbookSource } from './runbook-schema.ts'
+import { dyn, fieldName, objectType, typeOfInput, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** The compiled parts of a runbook, from which a program or a callee is made. */
 export interface RunbookParts {
-  readonly source: RunbookSource
+  readonly source: Heading
+  readonly isPart: boolean
   readonly inputs: Readonly<Record<string, InputSpec>>
   readonly cluster: Template | undefined
   readonly effect: Effect
@@ -19,32 +24,51 @@ export interface RunbookParts {
   readonly outputs: Outputs
 }
 
+type Heading = Pick<RunbookSource, 'name' | 'title' | 'description' | 'situation' | 'quorum'>
+
 interface Outputs {
   readonly templates: Readonly<Record<string, Template>>
-  readonly types: Readonly<Record<string, Type>>
+  /** Set if one expression gives all outputs. */
+  readonly whole?: Template
+  readonly type: Type
 }
 
 /** Readable even when the runbook has errors elsewhere. */
 export const quorumIn = (root: YamlNode): Quorum => (stringIn(root, 'quorum') === 'lost' ? 'lost' : 'kept')
+
+export const isPart = (root: YamlNode): boolean => entryOf(root, 'part') !== undefined
 
 export function compileParts(
   compiler: Compiler,
   root: YamlNode,
   block: BlockContext,
 ): RunbookParts | undefined {
-  const shaped = checkShape(compiler.source, root, runbookSchema, 'a runbook')
-  if (!shaped.ok) compiler.problems.push(...shaped.problems)
+  const source = headingOf(compiler, root)
   const inputs = compileInputs(compiler, root)
-  const scope = initialScope(root, inputs)
-  const steps = childOf(root, 'steps')
-  collectIds(compiler, steps)
-  const cluster = compileCluster({ compiler, scope }, root)
-  const compiled = steps?.kind === 'list' ? compileSteps(compiler, scope, steps, block) : undefined
-  const outputs = compileOutputs({ compiler, scope: compiled?.scope ?? scope }, root)
+  for (const [name, { values }] of Object.entries(inputs))
+    if (values !== undefined) compiler.choices.set(`inputs.${name}`, values)
+  const context = { compiler, scope: initialScope(root, inputs) }
+  for (const list of ['checks', 'steps']) collectIds(compiler, childOf(root, list))
+  const actsOn = compileCluster(context, root, inputs)
+  const outer =
+    actsOn === undefined
+      ? block
+      : { ...block, given: [{ key: 'cluster', keyRange: actsOn.node.range, value: actsOn.node }] }
+  const { steps, scope } = compileSections(context, root, withGiven(context.compiler, root, outer))
+  const outputs = compileOutputs({ compiler, scope }, root)
   const effect = worstEffect(compiler)
-  if (effect !== 'read' && entryOf(root, 'cluster') === undefined) complainNoCluster(compiler, root, effect)
-  if (!shaped.ok || compiled === undefined) return undefined
-  return { source: shaped.value, inputs, cluster, effect, steps: compiled.steps, outputs }
+  const cluster = compileLock(compiler, root, actsOn, effect)
+  checkAllTaken(compiler)
+  return source && { source, inputs, cluster, effect, steps, outputs, isPart: isPart(root) }
+}
+
+function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {
+  const shaped = isPart(root)
+    ? checkShape(compiler.source, root, partSchema, 'a part')
+    : checkShape(compiler.source, root, runbookSchema, 'a runbook')
+  if (shaped.ok) return { title: shaped.value.name, quorum: compiler.quorum, ...shaped.value }
+  compiler.problems.push(...shaped.problems)
+  return undefined
 }
 
 /** Contains invalid inputs too, so that expressions that read them cause no further errors. */
@@ -62,25 +86,32 @@ function initialScope(root: YamlNode, inputs: Readonly<Record<string, InputSpec>
   }
 }
 
-function compileCluster(context: ScopeContext, root: YamlNode): Template | undefined {
-  const node = childOf(root, 'cluster')
-  if (node === undefined) return undefined
-  const { template, type } = compileTemplate(context, node)
-  if (type.kind !== 'string' && type.kind !== 'dyn') {
-    const message = `"cluster" must be the name of a cluster, not ${typeText(type)}.`
-    complain(context.compiler, node.range, { code: 'EXPRESSION_TYPE', message })
-  }
-  return template
-}
-
 function compileOutputs(context: ScopeContext, root: YamlNode): Outputs {
-  const compiled = entriesOf(childOf(root, 'outputs')).map(
+  const node = childOf(root, 'outputs')
+  if (node?.kind === 'scalar') {
+    const compiled = compileTemplate(context, node)
+    return { templates: {}, whole: compiled.template, type: typeAtEnds(context.compiler, compiled) }
+  }
+  const compiled = entriesOf(node).map(
     ({ key, value }) => [key, compileTemplate(context, value, fieldName('outputs', key))] as const,
   )
+  const types = compiled.map(([key, one]) => [key, typeAtEnds(context.compiler, one)] as const)
   return {
     templates: Object.fromEntries(compiled.map(([key, { template }]) => [key, template])),
-    types: Object.fromEntries(compiled.map(([key, { type }]) => [key, type])),
+    type: objectType(fieldName('call', stringIn(root, 'name') ?? ''), Object.fromEntries(types)),
   }
+}
+
+/** An output may be null if the runbook can end before a step that it reads. */
+function typeAtEnds({ ends }: Compiler, { template, type }: CompiledTemplate): Type {
+  const isMissing = ({ steps, vars }: TypeScope) =>
+    readsByTemplate(template).some((read) => {
+      const [root, name = ''] = read.split('.')
+      return (root === 'steps' || root === 'vars') && !Object.hasOwn(root === 'steps' ? steps : vars, name)
+    })
+  return type.kind !== 'dyn' && type.kind !== 'nullable' && ends.some(isMissing)
+    ? { kind: 'nullable', of: type }
+    : type
 }
 
 const effects: readonly Effect[] = ['read', 'change', 'disrupt', 'destroy']
@@ -88,10 +119,4 @@ const effects: readonly Effect[] = ['read', 'change', 'disrupt', 'destroy']
 function worstEffect({ pinned }: Compiler): Effect {
   const used = new Set([...pinned.values()].map(({ effect }) => effect))
   return effects.findLast((effect) => used.has(effect)) ?? 'read'
-}
-
-function complainNoCluster(compiler: Compiler, root: YamlNode, effect: Effect): void {
-  const range = entryOf(root, 'name')?.keyRange ?? root.range
-  const message = `The runbook may ${effect} something, but does not name the cluster to lock.`
-  complain(compiler, range, { code: 'NO_CLUSTER', message, hint: 'Add "cluster: ${{ inputs.cluster }}".' })
 }

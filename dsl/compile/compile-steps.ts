@@ -6,17 +6,21 @@ import { callBody } from './compile-callee.ts'
 import { compileCondition } from './compile-expression.ts'
 import { notifyBody } from './compile-notify.ts'
 import { parallelBody } from './compile-parallel.ts'
-import { assertBody, forEachBody, groupBody, setBody } from './compile-plain.ts'
-import { waitBody } from './compile-wait.ts'
-import { complain, originOf, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
+import { endBody, switchBody } from './compile-choice.ts'
+import { forEachBody, repeatBody } from './compile-loop.ts'
+import { assertBody, groupBody, setBody } from './compile-plain.ts'
+import { compileDuration, waitBody } from './compile-wait.ts'
+import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
 import { parseDuration } from '../util/duration.ts'
-import type { RetrySpec, Step } from '../program/program.ts'
+import type { Step } from '../program/program.ts'
 import type { StepKind, StepSource } from './runbook-schema.ts'
 import { placeAt, type Range } from '../yaml/source.ts'
 import { readStep, type ReadStep } from './step-kind.ts'
 import {
   durationOf,
+  listsIn,
   optionalText,
+  ownFields,
   rejectKey,
   type CommonFields,
   type CompiledSteps,
@@ -24,15 +28,14 @@ import {
   type CompileContext,
 } from './step-site.ts'
 import { dyn } from '../expression/types.ts'
-import { childOf, entryOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, entriesOf, entryOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Collects the ids of all steps in a list, including nested ones, and reports duplicates. */
 export function collectIds(compiler: Compiler, list: YamlNode | undefined): void {
   for (const step of itemsOf(list)) {
     const id = stringIn(step, 'id')
     if (id !== undefined) collectId(compiler, id, childOf(step, 'id')?.range ?? step.range)
-    for (const inner of ['steps', 'parallel', 'undo', 'rescue', 'always'])
-      collectIds(compiler, childOf(step, inner))
+    for (const inner of [...listsIn(step), childOf(step, 'undo')]) collectIds(compiler, inner)
   }
 }
 
@@ -64,7 +67,7 @@ export function compileSteps(
       return []
     }
     if (compiler.path.length > 1) compiler.shared.calledSteps++
-    const key = `${block.prefix}${read.source.id ?? `${read.kind}-${first + index + 1}`}`
+    const key = `${block.prefix}${stringIn(node, 'id') ?? `${read.kind}-${first + index + 1}`}`
     const compileInner: CompileContext['compileInner'] = (...inner) => compileSteps(compiler, ...inner)
     const compiled = compileStep({ compiler, scope: after, block, node, key, compileInner }, read)
     after = compiled.scope
@@ -87,7 +90,7 @@ interface CompiledStep {
 }
 
 function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
-  const { compiler, scope, block, node, key } = context
+  const { block, node } = context
   const ifNode = childOf(node, 'if')
   const condition = ifNode && compileCondition(context, ifNode)
   const body = compileBody(context, read)
@@ -95,12 +98,13 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
   const changes = body.changes || rescueChanges
   const undo = compileUndo(context, { ...body, changes })
   checkNoReturn(context)
+  const isSingle = ['uses', 'call', 'manual'].includes(read.kind)
+  if (block.inChecks && isSingle && body.changes && context.compiler.problems.length === 0)
+    complainOfChange(context)
+  const id = stringIn(node, 'id')
   const common: CommonFields = {
-    key,
-    at: originOf(compiler, node.range.start),
-    onFailure: read.source.onFailure,
-    skippable: read.source.skippable,
-    ...(read.source.id !== undefined && { id: read.source.id }),
+    ...ownFields(context),
+    ...(id !== undefined && { id }),
     ...optionalText(context, 'name'),
     ...(block.ignoreUndo ? {} : optionalText(context, 'noReturn')),
     ...(condition !== undefined && { if: condition }),
@@ -109,19 +113,24 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
     ...around,
   }
   const step: Step | undefined = body.fields === undefined ? undefined : { ...common, ...body.fields }
-  return { step, scope: scopeAfter(scope, body.scope, read), changes }
+  return { step, scope: scopeAfter(context, body.scope, read.kind), changes }
 }
 
-function timing(
-  context: CompileContext,
-  read: ReadStep,
-): { readonly timeoutMs?: number; readonly retry?: RetrySpec } {
+function complainOfChange({ compiler, node }: CompileContext): void {
+  const message = 'This step may change something, but "checks" only read.'
+  complain(compiler, node.range, { code: 'EFFECT_HERE', message, hint: 'Move it to "steps".' })
+}
+
+function timing(context: CompileContext, read: ReadStep): Pick<Step, 'timeoutMs' | 'timeout' | 'retry'> {
   if (read.kind !== 'uses' && read.kind !== 'gate') return {}
   const { timeout, retry } = read.source
   // The timeout of a gate limits the gate as a whole, and is compiled with it.
   const timeoutMs = read.kind === 'gate' ? undefined : durationOf(context, 'timeout', timeout)
+  const template =
+    timeout?.includes('${{') && compileDuration(context, childOf(context.node, 'timeout'), 'timeout')
   return {
     ...(timeoutMs !== undefined && { timeoutMs }),
+    ...(template && { timeout: template }),
     ...(retry === undefined
       ? {}
       : {
@@ -141,6 +150,10 @@ const bodies: {
   gate: gateBody,
   assert: assertBody,
   forEach: forEachBody,
+  repeat: repeatBody,
+  switch: switchBody,
+  end: endBody,
+  phase: misplacedPhase,
   steps: groupBody,
   parallel: parallelBody,
   set: setBody,
@@ -151,13 +164,24 @@ const bodies: {
   notify: notifyBody,
 }
 
+function misplacedPhase(context: CompileContext): StepBody {
+  const message = 'A phase can stand only in the list of "steps" at the top of the file.'
+  rejectKey(context, 'phase', { code: 'STEP_KEY', message, hint: 'Here, use a group: "name" and "steps".' })
+  return { fields: undefined, scope: context.scope, changes: false }
+}
+
 const compileBody = <Kind extends StepKind>(context: CompileContext, read: ReadStep<Kind>): StepBody =>
   bodies[read.kind](context, read.source)
 
 function compileUndo(context: CompileContext, body: StepBody): readonly Step[] | undefined {
   const { node, block, key, compileInner } = context
   const undo = childOf(node, 'undo')
-  if (undo === undefined || block.ignoreUndo) return undefined
+  if (undo === undefined) return undefined
+  if (block.ignoreUndo) {
+    // The ignored steps may be the only ones that take an input.
+    context.compiler.unusedInputs.clear()
+    return undefined
+  }
   if (block.inUndo) {
     const message = 'Steps inside "undo" cannot have "undo" themselves.'
     rejectKey(context, 'undo', { code: 'STEP_KEY', message })
@@ -165,8 +189,25 @@ function compileUndo(context: CompileContext, body: StepBody): readonly Step[] |
     const message = 'This step changes nothing, so there is nothing to undo.'
     rejectKey(context, 'undo', { code: 'NOTHING_TO_UNDO', message })
   }
-  const inner: BlockContext = { prefix: `${key}/undo/`, inUndo: true, ignoreUndo: false }
-  return compileInner(body.scope, undo, inner).steps
+  const given = [...entriesOf(childOf(node, 'with')), ...(block.given ?? [])]
+  const inner: BlockContext = {
+    prefix: `${key}/undo/`,
+    inUndo: true,
+    ignoreUndo: false,
+    cannotEnd: true,
+    given,
+  }
+  return compileInner(body.scope, undo.kind === 'scalar' ? usesOnly(undo) : undo, inner).steps
+}
+
+/** The list with one step that runs the named action. */
+function usesOnly(value: YamlNode): YamlNode {
+  const { range } = value
+  return {
+    kind: 'list',
+    range,
+    items: [{ kind: 'map', range, entries: [{ key: 'uses', keyRange: range, value }] }],
+  }
 }
 
 function checkNoReturn(context: CompileContext): void {

@@ -1,5 +1,5 @@
 import type { Catalogue } from '../program/action-spec.ts'
-import { compileParts, quorumIn, type RunbookParts } from './compile-parts.ts'
+import { compileParts, isPart, quorumIn, type RunbookParts } from './compile-parts.ts'
 import { cached } from '../util/cached.ts'
 import {
   complain,
@@ -18,7 +18,6 @@ import type { Checked, Problem } from '../yaml/problem.ts'
 import type { Program, Step } from '../program/program.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { sortProblems, type ProblemDetails } from '../yaml/source.ts'
-import { fieldName, objectType } from '../expression/types.ts'
 import { stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
 
 export interface RunbookFile {
@@ -63,13 +62,16 @@ export function compileRunbook({
  * because parsing would take most of the time needed to start a run.
  */
 export function runbookName(file: string, text: string): string | undefined {
-  const [plain, another] = text.matchAll(/^name: +([a-z][a-z0-9]*(?:-[a-z0-9]+)+) *\r?$/gm)
+  const [plain, another] = text.matchAll(/^name: +([a-z][a-z0-9]*(?:[-.][a-z0-9]+)+) *\r?$/gm)
   if (plain !== undefined && another === undefined) return plain[1]
   const yaml = readYaml(file, text)
   return yaml.ok ? stringIn(yaml.value.root, 'name') : undefined
 }
 
-function programOf(compiler: Compiler, { source, cluster, outputs, ...parts }: RunbookParts): Program {
+function programOf(
+  compiler: Compiler,
+  { source, cluster, outputs, inputs, effect, steps }: RunbookParts,
+): Program {
   const actions = [...compiler.pinned].toSorted(([a], [b]) => (a < b ? -1 : 1))
   return {
     format: 1,
@@ -80,7 +82,9 @@ function programOf(compiler: Compiler, { source, cluster, outputs, ...parts }: R
     file: fileName(compiler.source.file),
     quorum: source.quorum,
     actions: Object.fromEntries(actions),
-    ...parts,
+    inputs,
+    effect,
+    steps,
     outputs: outputs.templates,
     ...(cluster !== undefined && { cluster }),
   }
@@ -99,7 +103,12 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
     complain(compiler, node.range, { code: 'CALL', message, hint })
     return undefined
   }
-  const compiled = compiledBefore(compiler, name, block) ?? compileAlone(compiler, name, yaml.value, block)
+  // A part takes after its caller. A runbook is the same for all.
+  const { onFailure: _ofCall, ...forRunbook } = block
+  const place: CallPlace = isPart(yaml.value.root)
+    ? { ...block, quorum: compiler.quorum }
+    : { ...forRunbook, quorum: quorumIn(yaml.value.root) }
+  const compiled = compiledBefore(compiler, name, place) ?? compileAlone(compiler, name, yaml.value, place)
   if (!compiled.ok) return complainBroken(compiler, name, node, compiled.problems)
   const { callee, pinned, calls } = compiled.value
   for (const [action, spec] of pinned) compiler.pinned.set(action, spec)
@@ -107,15 +116,17 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   return { ...callee, steps: below(block.prefix, callee.steps) }
 }
 
+type CallPlace = BlockContext & Pick<Compiler, 'quorum'>
+
 /** The result for a called runbook depends only on its name and on this. */
-const placeOf = (name: string, { inUndo, ignoreUndo, within }: BlockContext): string =>
-  JSON.stringify([name, inUndo, ignoreUndo, within])
+const placeOf = (name: string, { inUndo, ignoreUndo, within, onFailure, quorum }: CallPlace): string =>
+  JSON.stringify([name, inUndo, ignoreUndo, within, onFailure, quorum])
 
 /** Returns the result of an earlier call, unless this one would exceed a limit or close a circle. */
 function compiledBefore(
   { path, shared }: Compiler,
   name: string,
-  block: BlockContext,
+  block: CallPlace,
 ): Checked<CompiledCallee> | undefined {
   const known = shared.callees.get(placeOf(name, block))
   if (known === undefined) return undefined
@@ -131,15 +142,15 @@ function compileAlone(
   { path, shared }: Compiler,
   name: string,
   { source, root }: YamlFile,
-  block: BlockContext,
+  block: CallPlace,
 ): Checked<CompiledCallee> {
   const { calledSteps, warnings } = shared
   const earlier = warnings.length
-  const called = compilerFor(source, shared, { path: [...path, name], quorum: quorumIn(root) })
+  const called = compilerFor(source, shared, { path: [...path, name], quorum: block.quorum })
   const parts = compileParts(called, root, { ...block, prefix: '' })
   if (parts === undefined || called.problems.length > 0) return { ok: false, problems: called.problems }
   const value: CompiledCallee = {
-    callee: calleeOf(name, parts),
+    callee: calleeOf(parts),
     pinned: called.pinned,
     calls: called.calls,
     warnings: warnings.slice(earlier),
@@ -211,8 +222,7 @@ function whyNotCallable(
   return undefined
 }
 
-function calleeOf(name: string, { source, outputs, ...parts }: RunbookParts): Callee {
+function calleeOf({ source, outputs, ...parts }: RunbookParts): Callee {
   const { title, quorum } = source
-  const type = objectType(fieldName('call', name), outputs.types)
-  return { title, quorum, ...parts, outputs: outputs.templates, type }
+  return { title, quorum, ...parts, outputs: outputs.templates, output: outputs.whole, type: outputs.type }
 }

@@ -4,11 +4,11 @@ import { noTypes, typedEnvironment, type TypedEnvironment } from '../expression/
 import type { CheckedExpression } from '../expression/check-expression.ts'
 import { durationText } from '../util/duration.ts'
 import type { Problem } from '../yaml/problem.ts'
-import type { Effect, PinnedAction, Place, Quorum, Step, Template } from '../program/program.ts'
+import type { Effect, OnFailure, PinnedAction, Place, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { placeAt, problemAt, type ProblemDetails, type Range, type Source } from '../yaml/source.ts'
 import { objectType, text, typeOfSchema, type ObjectType, type Type } from '../expression/types.ts'
-import type { YamlNode } from '../yaml/yaml-node.ts'
+import type { YamlEntry, YamlNode } from '../yaml/yaml-node.ts'
 
 /** A runbook that others may call. */
 export interface RunbookText {
@@ -56,6 +56,12 @@ export interface Compiler {
   readonly pinned: Map<string, PinnedAction>
   /** The runbooks that it calls, and those that they call. */
   readonly calls: Set<string>
+  /** What can be read at each `end` step. */
+  readonly ends: TypeScope[]
+  /** The values that an input or an answer can have, by the expression that reads it. */
+  readonly choices: Map<string, readonly string[]>
+  /** The values of a `with` around several steps that no step has taken so far. */
+  readonly unusedInputs: Set<YamlEntry>
   readonly environmentOf: (scope: TypeScope) => TypedEnvironment
 }
 
@@ -88,6 +94,13 @@ export interface BlockContext {
   readonly within?: 'always' | 'parallel'
   /** Variables that cannot be set here, because parallel steps read them. */
   readonly readOnlyVars?: ReadonlySet<string>
+  /** Inputs for the steps that need them and leave them out, the nearest first. */
+  readonly given?: readonly YamlEntry[]
+  /** For the steps that have none. */
+  readonly onFailure?: OnFailure
+  readonly inChecks?: true
+  /** Set in the `undo`, `always` and parallel steps of this file. */
+  readonly cannotEnd?: true
 }
 
 /** A called runbook after compilation. It is the same for every caller. */
@@ -108,6 +121,8 @@ export interface Callee {
   readonly effect: Effect
   readonly steps: readonly Step[]
   readonly outputs: Readonly<Record<string, Template>>
+  readonly output: Template | undefined
+  readonly isPart: boolean
   /** The type of all outputs together. */
   readonly type: Type
 }
@@ -134,7 +149,15 @@ export function compilerFor(
 ): Compiler {
   const types = noTypes()
   const environmentOf = cached((scope: TypeScope) => typedEnvironment(variablesOf(scope), types))
-  const own = { problems: [], ids: new Map(), pinned: new Map(), calls: new Set<string>() }
+  const own = {
+    problems: [],
+    ids: new Map(),
+    pinned: new Map(),
+    calls: new Set<string>(),
+    ends: [],
+    choices: new Map(),
+    unusedInputs: new Set<YamlEntry>(),
+  }
   return { source, shared, path, quorum, ...own, environmentOf }
 }
 

@@ -1,5 +1,7 @@
 import { z } from 'zod'
 import { durationRule, parseDuration } from '../util/duration.ts'
+import { onFailures } from '../program/program.ts'
+import { lockKeys } from './lock-schema.ts'
 import { durationTemplate, waitingKeys } from './waiting-schema.ts'
 
 /** The structure of a runbook's source. The steps are checked one by one, which gives clearer errors. */
@@ -12,6 +14,11 @@ const duration = z
   .refine((text) => parseDuration(text) !== undefined, { error: durationRule })
   .meta({ examples: ['10s', '1m30s'] })
 
+const durationOrTemplate = z
+  .string({ error: durationRule })
+  .refine((text) => text.includes('${{') || parseDuration(text) !== undefined, { error: durationRule })
+  .meta({ examples: ['10s', '1m30s'] })
+
 const identifierText = z
   .string()
   .regex(identifier, { error: 'It must start with a small letter and contain only letters, digits and "_".' })
@@ -19,6 +26,11 @@ const identifierText = z
 const stepId = identifierText.refine((id) => !['undo', 'rescue', 'always'].includes(id), {
   error: 'This name is reserved: paths of steps contain it for the steps in "undo", "rescue" and "always".',
 })
+
+const givenInputs = z
+  .record(z.string(), anything)
+  .describe('Inputs for the steps inside that need them and leave them out.')
+  .optional()
 
 export const runbookSchema = z.strictObject({
   runbook: z.literal(1).describe('The version of the language.'),
@@ -42,18 +54,40 @@ export const runbookSchema = z.strictObject({
     .describe('When to use the runbook, what it requires and what it leaves behind.')
     .default(''),
   inputs: z.record(identifierText, anything).describe('The inputs of a run.').default({}),
-  cluster: z.string().describe('The cluster that the run locks: ${{ inputs.cluster }}').optional(),
+  ...lockKeys,
   quorum: z
     .enum(['kept', 'lost'])
     .describe(
       '`kept`: no step may endanger the quorum. `lost`: the run refuses to start while the cluster has a quorum.',
     )
     .default('kept'),
+  with: givenInputs,
+  checks: z
+    .array(anything)
+    .min(1)
+    .describe('Steps that only read, before all others. If one fails or finds `problems`, the run ends.')
+    .optional(),
   steps: z
     .array(anything)
     .min(1, { error: 'A runbook needs at least one step.' })
     .describe('The steps, in the order in which they run.'),
   outputs: z.record(identifierText, anything).describe('The outputs of a run.').default({}),
+})
+
+const { description, inputs, checks, steps, outputs } = runbookSchema.shape
+
+/** Steps that several runbooks share. The dot in its name keeps it apart from runbooks. */
+export const partSchema = z.strictObject({
+  part: z.literal(1).describe('The version of the language, in a file of steps that runbooks share.'),
+  name: z.string().regex(/^[a-z][a-z0-9]*(\.[a-z0-9]+(-[a-z0-9]+)*)+$/, {
+    error: 'The name of a part has small letters, digits, dashes and a dot: web.take-out.',
+  }),
+  description,
+  inputs,
+  with: givenInputs,
+  checks,
+  steps: steps.optional(),
+  outputs: z.union([outputs, z.string()]).describe('The outputs, or one expression for all.').default({}),
 })
 
 const retrySchema = z.strictObject({
@@ -74,13 +108,18 @@ const anyStep = {
   name: z.string().min(1).describe('The name that people see.').optional(),
   if: condition.describe('Run the step only if this is true.').optional(),
   onFailure: z
-    .enum(['pause', 'rollback', 'continue', 'fail'])
+    .enum(onFailures)
     .describe(
       '`pause` waits for a person, `rollback` undoes the run, `continue` ignores the failure, `fail` ends the run.',
     )
     .default('pause'),
   skippable: z.boolean().describe('Whether a person may skip the step after it has failed.').default(false),
-  undo: z.array(anything).min(1).describe('Steps that undo this one.').optional(),
+  undo: z
+    .union([z.array(anything).min(1), z.string()], {
+      error: '"undo" is a list of steps, or the name of an action.',
+    })
+    .describe('Steps that undo this one, or one action. They get the inputs that they need from this step.')
+    .optional(),
   rescue: z
     .array(anything)
     .min(1)
@@ -103,14 +142,29 @@ const anyStep = {
 const callStep = {
   ...anyStep,
   with: z.record(z.string(), anything).describe("The action's inputs.").default({}),
-  timeout: duration.describe('The timeout of one attempt, or of the whole gate.').optional(),
+  timeout: durationOrTemplate.describe('The timeout of one attempt, or of the whole gate.').optional(),
   retry: retrySchema.optional(),
 }
 
-const maxParallelSteps = 50
+export const maxParallelSteps = 50
+
+const atOnce = z.union([z.int().min(1).max(maxParallelSteps), z.string()], {
+  error: `This must be a number from 1 to ${maxParallelSteps}, or an expression that returns one.`,
+})
+
+const stepList = z.array(anything).min(1)
 
 export const stepSchemas = {
-  uses: z.strictObject({ uses: z.string().describe('The action to run.'), ...callStep }),
+  uses: z.strictObject({
+    uses: z.string().describe('The action to run.'),
+    else: z
+      .string()
+      .min(1)
+      .describe('In `checks`: what to say before the problems that it finds.')
+      .optional(),
+    allowProblems: z.boolean().describe('In `checks`: go on although it finds problems.').optional(),
+    ...callStep,
+  }),
   gate: z.strictObject({
     gate: z.string().describe('The read action to repeat until a condition is true.'),
     until: condition.describe('The condition. The output of the action is `gate`.'),
@@ -136,18 +190,46 @@ export const stepSchemas = {
   forEach: z.strictObject({
     forEach: z.string().describe('A list. The steps run once for each item, one item after the other.'),
     as: identifierText.describe('The name of the item in the steps.').default('item'),
-    maxParallel: z
-      .int()
-      .min(1)
-      .max(maxParallelSteps)
+    maxParallel: atOnce
       .describe(
         'How many items may be processed at the same time. With more than one, no step may disrupt or destroy.',
       )
       .default(1),
-    steps: z.array(anything).min(1),
+    batch: atOnce
+      .describe('How many items are processed at the same time. The next ones begin when all have ended.')
+      .optional(),
+    with: givenInputs,
+    steps: stepList,
     ...anyStep,
   }),
-  steps: z.strictObject({ steps: z.array(anything).min(1).describe('A group of steps.'), ...anyStep }),
+  repeat: z.strictObject({
+    repeat: z.int().min(2).max(100).describe('Repeats `steps` until a condition is true, at most so often.'),
+    until: condition.describe('The condition after each round. It can read the outputs of the steps.'),
+    every: duration.describe('The time between two rounds.').optional(),
+    else: z.string().min(1).describe('The error message after the last round.').optional(),
+    as: identifierText.describe('The name of the number of the round, from 1.').default('round'),
+    with: givenInputs,
+    steps: stepList,
+    ...anyStep,
+  }),
+  switch: z.strictObject({
+    switch: z.string().describe('An expression whose value chooses one of `cases`.'),
+    cases: z.record(z.string(), stepList).describe('The steps for each value.'),
+    else: stepList.describe('The steps for all other values.').optional(),
+    with: givenInputs,
+    ...anyStep,
+  }),
+  end: z.strictObject({
+    end: z.string().min(1).describe('Ends the runbook as done, with this message.'),
+    id: anyStep.id,
+    if: anyStep.if,
+  }),
+  phase: z.strictObject({
+    phase: z.string().min(1).describe('A heading for the steps that follow, up to the next phase.'),
+    with: givenInputs,
+    onFailure: anyStep.onFailure,
+  }),
+  steps: z.strictObject({ steps: stepList.describe('A group of steps.'), with: givenInputs, ...anyStep }),
   parallel: z.strictObject({
     parallel: z
       .array(anything)
@@ -156,6 +238,7 @@ export const stepSchemas = {
       .describe(
         'Steps that run at the same time. Use a group for a branch of several steps. No step may disrupt or destroy.',
       ),
+    with: givenInputs,
     ...anyStep,
   }),
   set: z.strictObject({
@@ -191,12 +274,16 @@ export const stepKinds: readonly StepKind[] = [
   'assert',
   'approve',
   'call',
+  'end',
   'forEach',
   'manual',
   'notify',
   'parallel',
+  'phase',
+  'repeat',
   'set',
   'steps',
+  'switch',
   'wait',
 ]
 

@@ -23,8 +23,9 @@ export function readStep(compiler: Compiler, node: YamlNode): ReadStep | undefin
 
 function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
   const keys = stepKinds.filter((kind) => entryOf(node, kind) !== undefined)
-  // A `forEach` step contains `steps`.
-  const kinds = keys.includes('forEach') ? keys.filter((kind) => kind !== 'steps') : keys
+  // Loops contain `steps`.
+  const kinds =
+    keys.includes('forEach') || keys.includes('repeat') ? keys.filter((kind) => kind !== 'steps') : keys
   const [kind, second] = kinds
   if (kind === undefined) {
     complainNoKind(compiler, node)
@@ -33,7 +34,10 @@ function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
   if (second === undefined) return kind
   const range = entryOf(node, second)?.keyRange ?? node.range
   const message = `A step can have only one of ${listed(kinds.map((name) => `"${name}"`))}.`
-  complain(compiler, range, { code: 'STEP_KIND', message, hint: 'Split it into several steps.' })
+  const hint = kinds.includes('phase')
+    ? 'A phase is a heading: its steps follow it in the same list.'
+    : 'Split it into several steps.'
+  complain(compiler, range, { code: 'STEP_KIND', message, hint })
   return undefined
 }
 
@@ -69,6 +73,10 @@ const names: Readonly<Record<StepKind, string>> = {
   gate: 'a gate',
   assert: 'an assert step',
   forEach: 'a forEach',
+  repeat: 'a repeat step',
+  switch: 'a switch',
+  end: 'an end step',
+  phase: 'a phase',
   steps: 'a group of steps',
   parallel: 'a parallel step',
   set: 'a set step',

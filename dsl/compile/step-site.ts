@@ -1,10 +1,10 @@
 import { compileTemplate } from './compile-template.ts'
-import { complain, type BlockContext, type TypeScope, type ScopeContext } from './compiler.ts'
+import { complain, originOf, type BlockContext, type TypeScope, type ScopeContext } from './compiler.ts'
 import { parseDuration } from '../util/duration.ts'
-import type { Step, Template } from '../program/program.ts'
+import { onFailures, type Step, type Template } from '../program/program.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import type { Type } from '../expression/types.ts'
-import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** A compiled list of steps. */
 export interface CompiledSteps {
@@ -39,12 +39,29 @@ export interface StepBody {
 }
 
 /** The fields that all kinds of steps have. */
-export type CommonFields = Omit<Extract<Step, { readonly kind: 'steps' }>, 'kind' | 'steps'>
+export type CommonFields = Omit<Extract<Step, { readonly kind: 'steps' }>, 'kind' | 'steps' | 'phase'>
 export type KindFields = Step extends infer Kind
   ? Kind extends Step
     ? Omit<Kind, keyof CommonFields>
     : never
   : never
+
+/** The fields that a step shares with the steps that the compiler writes for it. */
+export function ownFields({ compiler, block, node, key }: CompileContext) {
+  const [written, skippable] = [stringIn(node, 'onFailure'), childOf(node, 'skippable')]
+  return {
+    key,
+    at: originOf(compiler, node.range.start),
+    onFailure: onFailures.find((known) => known === written) ?? block.onFailure ?? 'pause',
+    skippable: skippable?.kind === 'scalar' && skippable.value === true,
+  }
+}
+
+/** The lists of steps in a step, except for `undo`. */
+export const listsIn = (step: YamlNode): readonly YamlNode[] => [
+  ...['steps', 'parallel', 'else', 'rescue', 'always'].flatMap((key) => childOf(step, key) ?? []),
+  ...entriesOf(childOf(step, 'cases')).map(({ value }) => value),
+]
 
 /** Adds the outputs of a step to a scope. */
 export function withOutputs(scope: TypeScope, id: string | undefined, type: Type): TypeScope {

@@ -32,6 +32,7 @@ export function typeOfInput(spec: InputSpec): Type {
 function typeOfInputKind(type: InputSpec['type']): Type {
   if (type === 'integer' || type === 'duration' || type === 'bytes') return int
   if (type === 'boolean') return bool
+  if (type === 'map') return { kind: 'map', of: text }
   if (type === 'list' || type === 'hosts') return { kind: 'list', of: text }
   return text
 }

@@ -7,15 +7,11 @@ import { valueOrExpression } from '../expression/schema-or-expression.ts'
 
 /** The JSON Schema for `with` in a call of a runbook. */
 export function callableSchema({ name, title, inputs }: Program): JsonSchema {
-  const required = Object.entries(inputs).flatMap(([input, spec]) =>
-    spec.required && spec.default === undefined ? [input] : [],
-  )
   return {
     type: 'object',
     title: `inputs of ${name}`,
     description: `Inputs of ${name}: ${title}.`,
     properties: mapValues(inputs, (spec) => valueOrExpression(inputSchemaOf(spec), `call.${name}`)),
-    ...(required.length === 0 ? {} : { required }),
     additionalProperties: false,
   }
 }
@@ -33,6 +29,7 @@ function inputSchemaOf(spec: InputSpec): JsonSchema {
 function valueSchema({ type, values }: InputSpec): JsonSchema {
   if (type === 'integer' || type === 'boolean') return { type }
   if (type === 'duration' || type === 'bytes') return { type: ['string', 'integer'] }
+  if (type === 'map') return { type: ['object', 'string'] }
   if (type === 'list') return { anyOf: [{ type: 'array', items: { type: 'string' } }, { type: 'string' }] }
   return type === 'enum' ? { enum: values ?? [] } : { type: 'string' }
 }

@@ -7,7 +7,13 @@ import { inventorySchema } from '../inventory/inventory-schema.ts'
 import { mapValues, recordOf } from '../util/json.ts'
 import { policySchema } from '../policy/policy.ts'
 import type { Program } from '../program/program.ts'
-import { runbookSchema, stepKinds, stepSchemas, type StepKind } from '../compile/runbook-schema.ts'
+import {
+  partSchema,
+  runbookSchema,
+  stepKinds,
+  stepSchemas,
+  type StepKind,
+} from '../compile/runbook-schema.ts'
 import { inputSchema } from '../compile/input-schema.ts'
 import { orExpression } from '../expression/schema-or-expression.ts'
 
@@ -24,8 +30,15 @@ export function runbookJsonSchema(catalogue: Catalogue, library: readonly Progra
     ...runbook,
     // Without a title, because editors would show it for every part that has none.
     description: 'A Quorate runbook.',
+    required: ['name'],
+    if: { required: ['part'] },
+    else: { properties: { name: properties['name'] }, required: runbook['required'] },
     properties: {
       ...properties,
+      part: recordOf(fromZod(partSchema)['properties'])['part'],
+      name: { type: 'string', description: recordOf(properties['name'])['description'] },
+      outputs: { ...recordOf(properties['outputs']), type: ['object', 'string'] },
+      checks: stepList(recordOf(properties['checks'])),
       inputs: { ...recordOf(properties['inputs']), additionalProperties: fromZod(inputSchema) },
       steps: stepList(recordOf(properties['steps'])),
     },
@@ -83,7 +96,7 @@ function anyStep(): JsonSchema {
   }
 }
 
-/** Matches steps of a kind. A step with `steps` may also be a `forEach`. */
+/** Matches steps of a kind. A step with `steps` may also be a loop. */
 function isKind(kind: StepKind): JsonSchema {
   const others = stepKinds.filter((other) => other !== kind && kind in stepSchemas[other].shape)
   if (others.length === 0) return { type: 'object', required: [kind] }
@@ -102,9 +115,7 @@ function stepSchema(
   runbooks: readonly Program[],
 ): JsonSchema {
   const { $schema: _top, ...schema } = fromZod(stepSchemas[kind])
-  const properties = mapValues(recordOf(schema['properties']), (part) =>
-    holdsSteps(recordOf(part)) ? stepList(recordOf(part)) : part,
-  )
+  const properties = mapValues(recordOf(schema['properties']), (part) => withSteps(recordOf(part)))
   const whole = { ...schema, properties }
   if (kind === 'uses') return withChoices(whole, kind, actions.map(choiceOfAction))
   if (kind === 'gate')
@@ -113,30 +124,33 @@ function stepSchema(
   return whole
 }
 
-/** Recognises lists of steps. They are the only lists in a step without a type for their items. */
-const holdsSteps = ({ type, items }: JsonSchema): boolean =>
-  type === 'array' && Object.keys(recordOf(items)).length === 0
+/** Types the lists of steps in the value of a key. They are the only lists in a step without a type for their items. */
+function withSteps(schema: JsonSchema): JsonSchema {
+  const { type, items, anyOf, additionalProperties: values } = schema
+  if (type === 'array' && Object.keys(recordOf(items)).length === 0) return stepList(schema)
+  if (Array.isArray(anyOf)) return { ...schema, anyOf: anyOf.map((one) => withSteps(recordOf(one))) }
+  return recordOf(values)['type'] === 'array'
+    ? { ...schema, additionalProperties: withSteps(recordOf(values)) }
+    : schema
+}
 
 interface Choice {
   readonly name: string
   readonly description: string
   /** The definition of the schema for `with`. */
   readonly inputs: string
-  readonly needsWith: boolean
 }
 
-const choiceOfAction = ({ name, title, doc, effect, input }: ActionSpec): Choice => ({
+const choiceOfAction = ({ name, title, doc, effect }: ActionSpec): Choice => ({
   name,
   description: `${title} (${effect}). ${doc}`,
   inputs: `with.${name}`,
-  needsWith: Array.isArray(input['required']) && input['required'].length > 0,
 })
 
-const choiceOfRunbook = ({ name, title, effect, inputs }: Program): Choice => ({
+const choiceOfRunbook = ({ name, title, effect }: Program): Choice => ({
   name,
   description: `${title} (${effect}).`,
   inputs: `call.${name}`,
-  needsWith: Object.values(inputs).some(({ required }) => required),
 })
 
 /** Adds the choice of names, and the schema of `with` for each. `others` is the schema for names not in the list. */
@@ -149,10 +163,10 @@ function withChoices(
   const names = choices.map(({ name, description }) => ({ const: name, title: name, description }))
   const own = recordOf(recordOf(schema['properties'])[key])
   const anyOf = [...names, ...(others === undefined ? [] : [others])]
-  const cases = choices.map(({ name, inputs, needsWith }) =>
+  const cases = choices.map(({ name, inputs }) =>
     when(
       { type: 'object', properties: { [key]: exactly(name) }, required: [key] },
-      { properties: { with: reference(inputs) }, ...(needsWith ? { required: ['with'] } : {}) },
+      { properties: { with: reference(inputs) } },
     ),
   )
   const properties = { ...recordOf(schema['properties']), [key]: { ...own, type: 'string', anyOf } }
@@ -162,7 +176,8 @@ function withChoices(
 /** A pattern, because editors match an incomplete name with `const` to all names that start with it. */
 const exactly = (name: string): JsonSchema => ({ pattern: `^${name.replaceAll('.', '\\.')}$` })
 
+/** No input is required, because it may come from a `with` further out. */
 function withSchema({ name, title, input }: ActionSpec): JsonSchema {
-  const { $schema: _top, ...fields } = orExpression(input, `with.${name}`)
+  const { $schema: _top, required: _needed, ...fields } = orExpression(input, `with.${name}`)
   return { ...fields, title: `inputs of ${name}`, description: `Inputs of ${name}: ${title}.` }
 }

@@ -1,4 +1,4 @@
-import { plainOf, titleOf } from './page-text.ts'
+import { plainOf, shownInside, titleOf } from './page-text.ts'
 import type { Program, Step } from '../program/program.ts'
 import { oneLine } from '../util/text.ts'
 
@@ -27,12 +27,13 @@ class Chart {
   #addStep(step: Step, before: readonly string[]): readonly string[] {
     const id = `s${++this.#count}`
     const label = text(titleOf(step, this.#actions, plainOf))
-    const inner = 'steps' in step && step.kind !== 'call' ? step.steps : []
+    const inner = shownInside(step)
     if (inner.length === 0) {
       const [open, close] = this.#shapeOf(step)
       this.lines.push(`${id}${open}"${label}${step.undo === undefined ? '' : ' ↩'}"${close}`)
     } else this.#addBox(id, label, step.kind === 'parallel' ? inner.map((branch) => [branch]) : [inner])
     this.lines.push(...edges(before, id, step.if?.source))
+    if (step.kind === 'end') return step.if === undefined ? [] : before
     const ended = this.#addAround(step, id)
     const after = step.if === undefined ? ended : [...ended, ...before]
     if (step.noReturn === undefined) return after
@@ -71,6 +72,7 @@ class Chart {
         return ['{', '}']
       case 'approve':
         return ['[/', '/]']
+      case 'end':
       case 'wait':
       case 'notify':
         return ['([', '])']

@@ -1,6 +1,6 @@
 import { durationText } from '../util/duration.ts'
-import { code, codeOf, expressionCode, proseOf, titleOf } from './page-text.ts'
-import type { Effect, Program, Step, Template } from '../program/program.ts'
+import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
+import type { Effect, ForEachStep, Program, Step, Template } from '../program/program.ts'
 
 export interface ProgramWithSource {
   readonly program: Program
@@ -37,7 +37,7 @@ function kindOf({ actions }: Program, step: Step): string {
     case 'gate':
       return ` · gate on ${actionLink(step.gate)}`
     case 'call':
-      return ` · runbook [${step.call}](${step.call}.md)`
+      return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
     case 'approve':
       return ' · approval by a person'
     case 'manual':
@@ -49,13 +49,22 @@ function kindOf({ actions }: Program, step: Step): string {
     case 'wait':
       return ` · waits ${durationCode(step.waitMs)}`
     case 'forEach':
-      return ` · for each ${code(step.as)} of ${expressionCode(step.forEach)}, ${step.maxParallel === undefined ? 'one after another' : `${step.maxParallel} at a time`}`
+      return loopText(step)
     case 'parallel':
       return ' · in parallel'
     case 'set':
+    case 'end':
     case 'steps':
       return ''
   }
+}
+
+function loopText({ as, forEach, until, batch, atMost, maxParallel }: ForEachStep): string {
+  if (until) return ` · until ${expressionCode(until)}`
+  if (batch) return ` · ${codeOf(batch)} at a time of ${expressionCode(forEach)}`
+  if (forEach.source === `_${as}`) return ' · all of the batch at the same time'
+  const most = atMost ? codeOf(atMost) : maxParallel
+  return ` · for each ${code(as)} of ${expressionCode(forEach)}, ${most === undefined ? 'one after another' : `${most} at a time`}`
 }
 
 const effectNote = (effect: Effect | undefined): string =>
@@ -69,7 +78,7 @@ function detailsOf(source: ProgramWithSource, step: Step): readonly string[] {
     steps === undefined ? [] : [`- ${title}:`, ...indented(listOf(source, steps), 2)]
   const notes = [...notesOfKind(step), ...commonNotes(source.program, step)]
   const before = [...notes.map((note) => `- ${note}`), ...block('Undo', step.undo)]
-  const body = 'steps' in step && step.kind !== 'call' ? listOf(source, step.steps) : []
+  const body = listOf(source, shownInside(step))
   const after = [
     ...block('If the step fails for good', step.rescue),
     ...block('Always after the step', step.always),
@@ -101,6 +110,8 @@ function notesOfKind(step: Step): readonly string[] {
     case 'call':
       return Object.keys(step.with).length === 0 ? [] : [`Inputs: ${assignments(step.with).join(', ')}`]
     case 'uses':
+      return step.failsOnProblems ? ['Fails if it finds problems'] : []
+    case 'end':
     case 'forEach':
     case 'parallel':
     case 'steps':
@@ -134,13 +145,14 @@ function gateNote({
   stableMs,
   everyMs,
   gateTimeoutMs,
+  timeout,
 }: Extract<Step, { readonly kind: 'gate' }>): string {
   const condition = expressionCode(until)
   const isStable = stableMs.kind !== 'literal' || Number(stableMs.value) > 0
   const wait = isStable
     ? `Waits until ${condition} has been true for ${durationCode(stableMs)}`
     : `Waits until ${condition} is true`
-  return `${wait}; interval ${durationText(everyMs)}, timeout ${durationText(gateTimeoutMs)}`
+  return `${wait}; interval ${durationText(everyMs)}, timeout ${timeout ? codeOf(timeout) : durationText(gateTimeoutMs)}`
 }
 
 const durationCode = (ms: Template): string =>
@@ -172,6 +184,7 @@ const failureNotes = {
 
 /** The comment above a step in the runbook, as one paragraph. */
 function commentAbove(lines: readonly string[], { at }: Step): string {
+  if (at.file !== undefined) return ''
   const comment: string[] = []
   for (let line = at.line - 2; line >= 0 && /^\s*#/.test(lines[line] ?? ''); line--) {
     comment.unshift((lines[line] ?? '').replace(/^\s*#\s?/, ''))

@@ -65,7 +65,10 @@ export function titleOf(step: Step, actions: Program['actions'], of: (template: 
     case 'set':
       return text(`set ${Object.keys(step.set).join(', ')}`)
     case 'forEach':
-      return text(`for each ${step.as}`)
+      if (step.until) return text(`repeat, at most ${step.forEach.source.split(',').length} times`)
+      return text(step.batch ? 'in batches' : `for each ${step.as}`)
+    case 'end':
+      return `end: ${of(step.message)}`
     case 'parallel':
       return text(step.id ?? 'at the same time')
     case 'steps':
@@ -114,3 +117,7 @@ function shortName({ source }: Expression): string {
   if (rest === '') return root
   return root === 'inputs' || root === 'vars' || root === 'steps' ? rest : `${root}.${rest}`
 }
+
+/** The steps in a step that a page shows. A called runbook has a page of its own. */
+export const shownInside = (step: Step): readonly Step[] =>
+  'steps' in step && (step.kind !== 'call' || step.part) ? step.steps : []

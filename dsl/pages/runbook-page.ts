@@ -1,7 +1,7 @@
 import { amountText } from '../util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
-import { cell, code, codeOf, proseOf, titleOf } from './page-text.ts'
+import { cell, code, codeOf, proseOf, shownInside, titleOf } from './page-text.ts'
 import type { Effect, Program, Step } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 
@@ -117,11 +117,13 @@ function standard(spec: InputSpec): string {
 function approvalsAndChecks({ steps, actions }: Program): string {
   const all = everyStep(steps)
   const approvals = all.flatMap((step) => (step.kind === 'approve' ? [step] : []))
-  const errors = all.flatMap((step) =>
-    step.kind === 'assert' && step.onFailure === 'fail'
+  const errors = all.flatMap((step) => {
+    if (step.kind === 'uses' && step.failsOnProblems?.else)
+      return [`- ${proseOf(step.failsOnProblems.else)}: …`]
+    return step.kind === 'assert' && step.onFailure === 'fail'
       ? step.assert.map((condition) => `- ${proseOf(condition.else)}`)
-      : [],
-  )
+      : []
+  })
   const skippable = all.filter((step) => step.skippable).map((step) => titleOf(step, actions, proseOf))
   return [
     ...approvals.map((step) => `The run asks for approval: ${proseOf(step.message)}`),
@@ -140,7 +142,7 @@ function rollback({ steps, actions, effect }: Program): string {
       ? []
       : [`The point of no return is “${titleOf(step, actions, proseOf)}”: ${proseOf(step.noReturn)}`],
   )
-  const called = new Set(all.flatMap((step) => (step.kind === 'call' ? [step.call] : [])))
+  const called = new Set(all.flatMap((step) => (step.kind === 'call' && !step.part ? [step.call] : [])))
   return [
     undone.length === 0
       ? "None of the runbook's own steps can be undone."
@@ -152,12 +154,7 @@ function rollback({ steps, actions, effect }: Program): string {
 
 /** All steps except those in `undo`, `rescue`, `always` and called runbooks. */
 function everyStep(steps: readonly Step[]): readonly Step[] {
-  return steps.flatMap((step) => [
-    step,
-    ...(step.kind === 'steps' || step.kind === 'forEach' || step.kind === 'parallel'
-      ? everyStep(step.steps)
-      : []),
-  ])
+  return steps.flatMap((step) => [step, ...everyStep(shownInside(step))])
 }
 
 const legend =

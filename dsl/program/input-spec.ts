@@ -8,6 +8,7 @@ export const inputTypes = [
   'bytes',
   'enum',
   'list',
+  'map',
   'cluster',
   'member',
   'host',

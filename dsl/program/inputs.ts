@@ -125,6 +125,8 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
       return listOf(raw)
     case 'hosts':
       return termsOf(raw)
+    case 'map':
+      return mapOf(typeof raw === 'string' ? pairsIn(raw) : raw)
     case 'secret':
       return typeof raw === 'string' && secretReference.test(raw) ? raw : undefined
     case 'string':
@@ -159,6 +161,20 @@ function termsOf(raw: unknown): readonly string[] | undefined {
   return terms?.includes('') === true ? undefined : terms
 }
 
+/** Reads `a=1,b=2`. */
+function pairsIn(text: string): unknown {
+  const pairs = (listOf(text) ?? []).map((pair) => /^([^=]+)=(.*)$/s.exec(pair)?.slice(1))
+  return pairs.every((pair) => pair !== undefined) ? Object.fromEntries(pairs) : undefined
+}
+
+function mapOf(raw: unknown): Json | undefined {
+  if (!isRecord(raw)) return undefined
+  const texts = Object.entries(raw).flatMap(([key, value]) =>
+    typeof value === 'string' ? [[key, value]] : [],
+  )
+  return texts.length === Object.keys(raw).length ? Object.fromEntries(texts) : undefined
+}
+
 const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   string: 'a string',
   integer: 'an integer',
@@ -167,6 +183,7 @@ const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   bytes: 'a size such as 64MiB or 10GB (or a number of bytes)',
   enum: 'one of its values',
   list: 'a list of strings',
+  map: 'a map of strings, or a text such as a=1,b=2',
   cluster: 'the name of a cluster',
   member: 'the name of a member',
   host: 'the name of a host',

@@ -65,7 +65,8 @@ export interface PinnedAction {
  * The reaction to a failed step: `pause` waits for a decision, `rollback` undoes the run, `continue` ignores the
  * failure, and `fail` ends the run.
  */
-export type OnFailure = 'pause' | 'rollback' | 'continue' | 'fail'
+export type OnFailure = (typeof onFailures)[number]
+export const onFailures = ['pause', 'rollback', 'continue', 'fail'] as const
 
 export interface StepBase {
   /** The path of ids, or of kinds with numbers, from the top: `move/stop`. Unique in the program. */
@@ -77,6 +78,8 @@ export interface StepBase {
   readonly at: Place
   readonly if?: Expression
   readonly timeoutMs?: number
+  /** Milliseconds that only the run knows. Replaces `timeoutMs`, or `gateTimeoutMs` of a gate. */
+  readonly timeout?: Template
   readonly retry?: RetrySpec
   readonly onFailure: OnFailure
   /** True if a person may skip the step after it has failed. */
@@ -95,6 +98,8 @@ export interface UsesStep extends StepBase {
   readonly kind: 'uses'
   readonly uses: string
   readonly with: Readonly<Record<string, Template>>
+  /** Set in `checks`: the step fails if its output has `problems`. `else` is the start of the message. */
+  readonly failsOnProblems?: { readonly else?: Template }
 }
 
 /** Calls a `read` action every `everyMs` until `until` has been true for `stableMs` without interruption. */
@@ -123,12 +128,26 @@ export interface ForEachStep extends StepBase {
   readonly as: string
   /** How many iterations may run at the same time. Default: 1. */
   readonly maxParallel?: number
+  /** Lowers `maxParallel` to a number that only the run knows. */
+  readonly atMost?: Template
+  /** The items of the loop are lists of so many items of `forEach`. */
+  readonly batch?: Template
+  /** The loop ends with the first iteration after which this is true. Later steps read the outputs of that one. */
+  readonly until?: Expression
   readonly steps: readonly Step[]
 }
 
 export interface GroupStep extends StepBase {
   readonly kind: 'steps'
+  /** A phase is a heading for people. It is not in the keys and paths of its steps. */
+  readonly phase?: true
   readonly steps: readonly Step[]
+}
+
+/** Ends the runbook as done. Its remaining steps are not needed, and outputs that depend on them are null. */
+export interface EndStep extends StepBase {
+  readonly kind: 'end'
+  readonly message: Template
 }
 
 /** Runs its steps at the same time and ends when all of them have ended. */
@@ -163,6 +182,10 @@ export interface CallStep extends StepBase {
   readonly steps: readonly Step[]
   /** The value of `steps.ID`. Reads the scope of the called runbook. */
   readonly outputs: Readonly<Record<string, Template>>
+  /** Set if one expression gives all outputs, instead of `outputs`. */
+  readonly output?: Template
+  /** The steps of a part are shown in place of the call. */
+  readonly part?: true
 }
 
 /** Sends a notice. A notice that cannot be delivered does not fail the run. */
@@ -181,6 +204,7 @@ export type Step =
   | GroupStep
   | ParallelStep
   | SetStep
+  | EndStep
   | CallStep
   | ApproveStep
   | ManualStep

@@ -222,6 +222,7 @@ function actionsOf(step: Step): readonly string[] {
       return [...step.steps.flatMap(actionsOf), ...undo]
     case 'assert':
     case 'set':
+    case 'end':
     case 'approve':
     case 'manual':
     case 'wait':

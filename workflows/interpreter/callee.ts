@@ -4,7 +4,7 @@ import type { CallStep, Json, Template } from '../../dsl/program/program.ts'
 import { StepFailure } from './failure.ts'
 import type { StepContext } from './step-context.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import type { Values } from '../../dsl/util/json.ts'
+import { mapValues, type Values } from '../../dsl/util/json.ts'
 
 /** The context for the steps of a called runbook before it starts, with the inputs that are known by then. */
 export function foreseenCallee(step: CallStep, context: StepContext): StepContext {
@@ -36,8 +36,12 @@ export function outputsOf(
   step: CallStep,
   callee: StepContext,
 ): { readonly output: Json; readonly note?: string } {
-  const { values, problem } = renderAll(step.outputs, callee)
-  return { output: values, ...(problem !== undefined && { note: problem }) }
+  const templates = step.output ? { whole: step.output } : step.outputs
+  const { values, problem } = renderAll(templates, callee)
+  const { ended } = callee.scope
+  const all = ended === undefined ? values : { ...mapValues(templates, () => null), ...values }
+  const note = ended ?? problem
+  return { output: step.output ? (all['whole'] ?? null) : all, ...(note !== undefined && { note }) }
 }
 
 function calleeContext({ quorum }: CallStep, context: StepContext, inputs: Values): StepContext {

@@ -60,7 +60,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   const forward = new Forward(run, new Backward(run))
   try {
     await new Walker(run, forward).walk(run.program.steps, root)
-    return endWithOutputs(run.program, root.scope.values(), forward)
+    return endWithOutputs(run.program, root.scope, forward)
   } catch (error) {
     if (error instanceof RunCancelled) return { kind: 'cancelled', tally: forward.tally() }
     if (!(error instanceof EndOfRun)) throw error
@@ -69,16 +69,19 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   }
 }
 
-function endWithOutputs(program: Program, values: Values, forward: Forward): RunEnd {
+function endWithOutputs(program: Program, scope: Scope, forward: Forward): RunEnd {
+  const { ended } = scope
   const outputs: Record<string, Json> = {}
   for (const [name, template] of Object.entries(program.outputs)) {
     try {
-      outputs[name] = render(template, values)
+      outputs[name] = render(template, scope.values())
     } catch (error) {
+      outputs[name] = null
+      if (ended !== undefined) continue
       const message = `every step is done, but the output "${name}" cannot be evaluated: ${messageOf(error)}`
       const failure = { kind: 'failed', message, step: '', summary: 'outputs' } as const
       return { kind: 'failed', failure, tally: forward.tally() }
     }
   }
-  return { kind: 'done', outputs }
+  return { kind: 'done', outputs, ...(ended !== undefined && { message: ended }) }
 }

@@ -80,7 +80,7 @@ export class Outline {
     return steps.map((step) => {
       const context = contextOf(step, parent)
       const node = this.#node(context.path, this.#summarise(step, context), depth)
-      if (step.name === undefined && ['steps', 'parallel', 'set'].includes(step.kind))
+      if (step.name === undefined && (['steps', 'parallel', 'set'].includes(step.kind) || 'part' in step))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context
       if ('steps' in step) node.children = this.#nodesOf(step.steps, body, depth + 1)

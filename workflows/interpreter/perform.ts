@@ -18,7 +18,7 @@ import { callWithOverrides } from './override.ts'
 import type { StepContext } from './step-context.ts'
 import type { ActionCall, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
-import { renderText } from './summary.ts'
+import { problemsText, renderText } from './summary.ts'
 import { waitMsOf } from './wait.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
@@ -40,12 +40,15 @@ export class Performer {
     switch (step.kind) {
       case 'uses': {
         const retry = step.retry ?? this.#action(step.uses).retry
-        return this.#call(step, context, this.#callOf(step, step.uses, context, summary), retry)
+        const output = this.#call(step, context, this.#callOf(step, step.uses, context, summary), retry)
+        return step.failsOnProblems ? withoutProblems(step, context, await output) : output
       }
       case 'gate':
         return this.#gate(step, context, summary)
       case 'assert':
         return assertAll(step, context)
+      case 'end':
+        return renderText(step.message, context.scope.values())
       case 'set':
         return orStepFailure(() => rendered(step.set, context))
       case 'approve':
@@ -111,7 +114,10 @@ export class Performer {
       summary,
       step: context.path,
       with: orStepFailure(() => rendered(step.with, context)),
-      timeoutMs: step.timeoutMs ?? this.#action(action).timeoutMs,
+      timeoutMs:
+        (step.kind === 'uses' ? timeoutOf(step, context) : undefined) ??
+        step.timeoutMs ??
+        this.#action(action).timeoutMs,
       undo: this.#direction.undo,
       quorum: context.quorum,
       ...(this.#direction.ignoresCancel ? { ignoresCancel: true } : {}),
@@ -136,17 +142,32 @@ function rendered(templates: Readonly<Record<string, Template>>, { scope }: Step
   )
 }
 
+function withoutProblems(step: UsesStep, { scope }: StepContext, output: Json): Json {
+  const message = problemsText(step, output, scope.values())
+  if (message !== undefined) throw new StepFailure('refused', message)
+  return output
+}
+
 function assertAll(step: AssertStep, { scope }: StepContext): Json {
   const broken = step.assert.find(({ that }) => !orStepFailure(() => holds(that, scope.values())))
   if (broken) throw new StepFailure('refused', renderText(broken.else, scope.values()))
   return null
 }
 
-function gateOf(step: GateStep, { scope }: StepContext): GateCall {
+function timeoutOf({ timeout }: Step, { scope }: StepContext): number | undefined {
+  if (timeout === undefined) return undefined
+  const ms = orStepFailure(() => render(timeout, scope.values()))
+  if (typeof ms === 'number' && ms >= 100) return ms
+  throw new StepFailure('failed', `"timeout" needs a duration of at least 100ms, not ${JSON.stringify(ms)}`)
+}
+
+function gateOf(step: GateStep, context: StepContext): GateCall {
+  const { scope } = context
   const stableMs = orStepFailure(() => render(step.stableMs, scope.values()))
   if (typeof stableMs !== 'number' || !(stableMs >= 0))
     throw new StepFailure('failed', `stable needs a duration, not ${JSON.stringify(stableMs)}`)
-  const { until, everyMs, gateTimeoutMs: timeoutMs } = step
+  const { until, everyMs } = step
+  const timeoutMs = timeoutOf(step, context) ?? step.gateTimeoutMs
   const read = orStepFailure(() => narrow(until, scope.values()))
   return { until, scope: read, everyMs, stableMs, timeoutMs }
 }

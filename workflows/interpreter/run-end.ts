@@ -12,7 +12,12 @@ export interface Tally {
 }
 
 export type RunEnd =
-  | { readonly kind: 'done'; readonly outputs: Readonly<Record<string, Json>> }
+  | {
+      readonly kind: 'done'
+      readonly outputs: Readonly<Record<string, Json>>
+      /** The message of the `end` step that ended it. */
+      readonly message?: string
+    }
   | { readonly kind: 'failed'; readonly failure: Failure; readonly tally: Tally }
   | {
       readonly kind: 'aborted'

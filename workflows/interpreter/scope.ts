@@ -15,38 +15,47 @@ export interface InitialValues {
 export class Scope {
   readonly #initial: InitialValues
   readonly #locals: Values
-  readonly #variables: { current: Values }
+  readonly #shared: Shared
   #outputs: Values
 
-  private constructor(
-    initial: InitialValues,
-    locals: Values,
-    variables: { current: Values },
-    outputs: Values,
-  ) {
+  private constructor(initial: InitialValues, locals: Values, shared: Shared, outputs: Values) {
     this.#initial = initial
     this.#locals = locals
-    this.#variables = variables
+    this.#shared = shared
     this.#outputs = outputs
   }
 
   static of(initial: InitialValues): Scope {
-    return new Scope(initial, {}, { current: {} }, {})
+    return new Scope(initial, {}, { variables: { current: {} } }, {})
   }
 
   /** The scope with one more name, such as a loop variable. */
   with(name: string, value: Json): Scope {
-    return new Scope(this.#initial, { ...this.#locals, [name]: value }, this.#variables, this.#outputs)
+    return new Scope(this.#initial, { ...this.#locals, [name]: value }, this.#shared, this.#outputs)
   }
 
   /** The scope of a called runbook: it reads its own inputs and `run`. */
   forCall(inputs: Values): Scope {
-    return Scope.of({ inputs, run: this.#initial.run })
+    return Scope.of({ ...this.#initial, inputs })
   }
 
-  /** A copy. Later changes of one are not seen in the other. */
+  /** A copy that has not ended. Later changes of one are not seen in the other. */
   copy(): Scope {
-    return new Scope(this.#initial, this.#locals, { current: this.#variables.current }, this.#outputs)
+    return new Scope(this.#initial, this.#locals, { variables: { ...this.#shared.variables } }, this.#outputs)
+  }
+
+  /** The scope for steps that run even after an `end` step. */
+  despiteEnd(): Scope {
+    return new Scope(this.#initial, this.#locals, { variables: this.#shared.variables }, this.#outputs)
+  }
+
+  /** The message of the `end` step that this runbook has reached. */
+  get ended(): string | undefined {
+    return this.#shared.ended
+  }
+
+  end(message: string): void {
+    this.#shared.ended = message
   }
 
   /** Adds the outputs of a branch that began with a copy of this scope. */
@@ -59,10 +68,17 @@ export class Scope {
   }
 
   setVariables(values: Values): void {
-    this.#variables.current = { ...this.#variables.current, ...values }
+    const { variables } = this.#shared
+    variables.current = { ...variables.current, ...values }
   }
 
   values(): Values {
-    return { ...this.#initial, vars: this.#variables.current, steps: this.#outputs, ...this.#locals }
+    return { ...this.#initial, vars: this.#shared.variables.current, steps: this.#outputs, ...this.#locals }
   }
+}
+
+/** What the iterations of a loop share with the steps around it. */
+interface Shared {
+  readonly variables: { current: Values }
+  ended?: string
 }

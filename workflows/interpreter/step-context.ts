@@ -1,5 +1,5 @@
-import { evaluate } from '../../dsl/expression/expression.ts'
-import type { ForEachStep, Json, OnFailure, Quorum, Step } from '../../dsl/program/program.ts'
+import { evaluate, render } from '../../dsl/expression/expression.ts'
+import type { ForEachStep, Json, OnFailure, Quorum, Step, Template } from '../../dsl/program/program.ts'
 import { StepFailure } from './failure.ts'
 import type { Failure } from '../contract/ports.ts'
 import type { Scope } from './scope.ts'
@@ -11,6 +11,8 @@ export interface StepContext {
   readonly path: string
   /** The key of this step in the program. The keys of the steps in it begin with it. */
   readonly key: string
+  /** Set in a phase: the step or call around it, in which the paths of its steps begin. */
+  readonly aroundPhase?: Pick<StepContext, 'path' | 'key'> | undefined
   readonly scope: Scope
   /** The `quorum` of the innermost runbook around the step. */
   readonly quorum: Quorum
@@ -31,7 +33,9 @@ export const rootContext = (scope: Scope, quorum: Quorum): StepContext => ({
 })
 
 export function contextOf<Context extends StepContext>(step: Step, parent: Context): Context {
-  return { ...parent, path: join(parent.path, below(parent.key, step.key)), key: step.key }
+  const { path, key } = parent.aroundPhase ?? parent
+  const aroundPhase = step.kind === 'steps' && step.phase ? { path, key } : undefined
+  return { ...parent, path: join(path, below(key, step.key)), key: step.key, aroundPhase }
 }
 
 /**
@@ -45,10 +49,27 @@ export function partContext<Context extends StepContext>(
   return { ...context, path: `${context.path}/${part}`, key: `${context.key}/${part}` }
 }
 
-export function itemsOf({ forEach }: ForEachStep, values: Values): readonly Json[] {
+export function itemsOf({ forEach, batch }: ForEachStep, values: Values): readonly Json[] {
   const items = evaluate(forEach, values)
-  if (isJsonList(items)) return items
-  throw new StepFailure('failed', `forEach needs a list, but "${forEach.source}" is not one`)
+  if (!isJsonList(items))
+    throw new StepFailure('failed', `forEach needs a list, but "${forEach.source}" is not one`)
+  if (batch === undefined) return items
+  const size = countOf(batch, 'batch', values)
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
+    items.slice(index * size, (index + 1) * size),
+  )
+}
+
+/** How many iterations of a loop may run at the same time. Undefined if they run one after the other. */
+export function mostAtOnce({ maxParallel, atMost }: ForEachStep, values: Values): number | undefined {
+  if (maxParallel === undefined || atMost === undefined) return maxParallel
+  return Math.min(maxParallel, countOf(atMost, 'maxParallel', values))
+}
+
+function countOf(template: Template, key: string, values: Values): number {
+  const count = render(template, values)
+  if (typeof count === 'number' && Number.isInteger(count) && count >= 1) return count
+  throw new StepFailure('failed', `"${key}" needs a whole number of at least 1, not ${JSON.stringify(count)}`)
 }
 
 export type Iteration<Context = StepContext> = Context & { readonly label: string }

@@ -1,9 +1,9 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { titleOf } from '../../dsl/pages/page-text.ts'
-import type { Program, Step, Template } from '../../dsl/program/program.ts'
+import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
-import type { Values } from '../../dsl/util/json.ts'
+import { isJsonList, isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 type Actions = Program['actions']
 
@@ -22,6 +22,18 @@ export function renderText(template: Template, values: Values): string {
       typeof part === 'string' ? part : evaluated({ kind: 'expression', expression: part }, values),
     )
     .join('')
+}
+
+/** Why a step of `checks` fails with this output, if it does. */
+export function problemsText(
+  { failsOnProblems }: UsesStep,
+  output: Json,
+  values: Values,
+): string | undefined {
+  const { problems = [] } = isJsonMap(output) ? output : {}
+  const found = (isJsonList(problems) ? problems : [problems ?? '']).map(asText).join(' ')
+  if (failsOnProblems === undefined || found === '') return undefined
+  return failsOnProblems.else ? `${renderText(failsOnProblems.else, values)}: ${found}` : found
 }
 
 function titled(step: Step, actions: Actions, values: Values): string {

@@ -1,5 +1,5 @@
-import { holds } from '../../dsl/expression/expression.ts'
-import type { CallStep, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
+import { asText, holds } from '../../dsl/expression/expression.ts'
+import type { CallStep, Expression, ForEachStep, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
 import { answeredBy } from './approval.ts'
 import { enteredCallee, outputsOf } from './callee.ts'
 import {
@@ -15,12 +15,12 @@ import { isNotConfigured } from './effect.ts'
 import { noticeOf, toldResult } from './notice.ts'
 import { overrideNote } from './override.ts'
 import { type LeafStep, Performer } from './perform.ts'
-import { contextOf, itemsOf, iterations, partContext, type StepContext } from './step-context.ts'
+import { contextOf, itemsOf, iterations, mostAtOnce, partContext, type StepContext } from './step-context.ts'
 import type { Failure, StepResult, StepView } from '../contract/ports.ts'
 import { type Direction, hasBody, type Run, type StepWithBody } from './run.ts'
 import { EndOfRun } from './run-end.ts'
 import { summaryOf } from './summary.ts'
-import { isJsonMap } from '../../dsl/util/json.ts'
+import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 /** Steps inside a step, with their context. A loop has a body for each iteration, `parallel` one for each branch. */
 interface Body {
@@ -78,7 +78,10 @@ export class Walker {
     const { outline, ports, report } = this.#run
     const outcome =
       thrown === undefined ? (this.#direction.result(context.path)?.status ?? 'done') : outcomeOf(thrown)
-    const part = { ...partContext('always', context), scope: context.scope.with('outcome', outcome) }
+    const part = {
+      ...partContext('always', context),
+      scope: context.scope.despiteEnd().with('outcome', outcome),
+    }
     const direction = this.#direction.always(thrown !== undefined && !(thrown instanceof RescueNeeded))
     const walker = new Walker(this.#run, direction)
     outline.addPart(context.path, 'always', steps, part)
@@ -184,8 +187,7 @@ export class Walker {
     let startedMs = ports.now()
     const summary = summaryOf(step, program.actions, context.scope.values())
     try {
-      const condition = step.if
-      if (condition && !orStepFailure(() => holds(condition, context.scope.values())))
+      if (!isNeeded(step, context))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
       if (!hasBody(step)) await this.#direction.beforeStep(step, context)
       const preflight = this.#direction.preflight?.(step)
@@ -248,6 +250,7 @@ export class Walker {
 
   #setOutput(step: Step, { scope }: StepContext, output: Json): void {
     if (step.kind === 'set' && isJsonMap(output)) scope.setVariables(output)
+    else if (step.kind === 'end') scope.end(asText(output))
     else if (step.id !== undefined) scope.setOutput(step.id, output)
   }
 
@@ -272,10 +275,11 @@ export class Walker {
         return steps.map((one) => ({ steps: [one], context: { ...context, scope: context.scope.copy() } }))
       case 'forEach': {
         const items = orStepFailure(() => itemsOf(step, context.scope.values()))
+        orStepFailure(() => mostAtOnce(step, context.scope.values()))
         // Iterations that run at the same time do not see each other's variables.
         const scopeOf = () => (step.maxParallel === undefined ? context.scope : context.scope.copy())
         const all = iterations(items, step.as, context, scopeOf)
-        this.#run.outline.setIterations(context.path, all, steps)
+        this.#run.outline.setIterations(context.path, step.until ? [] : all, steps)
         return all.map((iteration) => ({ steps, context: iteration }))
       }
     }
@@ -284,13 +288,37 @@ export class Walker {
   async #goThrough(step: StepWithBody, context: StepContext, bodies: readonly Body[]): Promise<void> {
     this.#direction.entered?.(step, context)
     const most =
-      step.kind === 'parallel' ? bodies.length : step.kind === 'forEach' ? step.maxParallel : undefined
+      step.kind === 'parallel'
+        ? bodies.length
+        : step.kind === 'forEach'
+          ? mostAtOnce(step, context.scope.values())
+          : undefined
     const fork = most === undefined ? undefined : this.#direction.fork?.(context.path, bodies.length)
     if (most !== undefined && fork)
       return fork(most, (direction, index) =>
         new Walker(this.#run, direction).#body(step, context, bodies[index]),
       )
-    for (const body of bodies) await this.#body(step, context, body)
+    if (step.kind === 'forEach' && step.until) return this.#repeat(step, step.until, context, bodies)
+    for (const body of bodies) {
+      if (context.scope.ended === undefined) await this.#body(step, context, body)
+      else this.#run.outline.mark(body.context.path, { status: 'notNeeded' })
+    }
+  }
+
+  /** Goes through rounds until a condition holds. The last step of the last round fails if it does not. */
+  async #repeat(
+    step: ForEachStep,
+    until: Expression,
+    context: StepContext,
+    rounds: readonly Body[],
+  ): Promise<void> {
+    for (const [index, round] of rounds.entries()) {
+      const { scope } = round.context
+      this.#run.outline.addPart(context.path, `round ${index + 1}`, round.steps, round.context)
+      await this.#body(step, context, round)
+      context.scope.addOutputsOf(scope)
+      if (scope.ended !== undefined || isTrue(until, scope.values())) return
+    }
   }
 
   async #body({ kind }: StepWithBody, { scope }: StepContext, body: Body | undefined): Promise<void> {
@@ -309,6 +337,18 @@ export class Walker {
       if (leaves(error, context)) this.#run.outline.mark(context.path, markLeft(error))
       throw error
     }
+  }
+}
+
+const isNeeded = ({ if: condition }: Step, { scope }: StepContext): boolean =>
+  scope.ended === undefined && (!condition || orStepFailure(() => holds(condition, scope.values())))
+
+/** An error never counts as true. */
+function isTrue(condition: Expression, values: Values): boolean {
+  try {
+    return holds(condition, values)
+  } catch {
+    return false
   }
 }
 
@@ -348,5 +388,5 @@ const markLeft = (error: unknown): Partial<StepView> =>
 /** The parts of a result that are needed later. The state of a run is copied with every continue-as-new. */
 const kept = (step: LeafStep, output: Json): { output?: Json; note?: string } => {
   if (step.kind === 'approve' || step.kind === 'manual') return { output, note: answeredBy(step, output) }
-  return step.kind === 'set' || step.id !== undefined ? { output } : {}
+  return step.kind === 'set' || step.kind === 'end' || step.id !== undefined ? { output } : {}
 }

@@ -61,7 +61,7 @@ export class PlanLines {
   add(step: Step, here: PlanContext, details: Details, happens: PlannedStep['happens'] = here.happens): void {
     this.notes.add({
       step: here.path,
-      kind: step.kind,
+      kind: 'part' in step ? 'steps' : step.kind,
       summary: this.summary(step, here),
       ...(step.name === undefined && { unnamed: true }),
       depth: here.depth,

@@ -24,7 +24,7 @@ import {
   type Prediction,
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
-import { renderText } from '../interpreter/summary.ts'
+import { problemsText, renderText } from '../interpreter/summary.ts'
 import { recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
@@ -49,6 +49,14 @@ export class PlanSteps {
     }
     const answer = await this.#ask(step, step.uses, input.value, here)
     if ('failure' in answer) return this.#lines.addFailing(step, here, answer.failure, { with: input.value })
+    const message = problemsText(step, answer.output, knownValues(here))
+    if (message !== undefined)
+      return this.#lines.addFailing(
+        step,
+        here,
+        { kind: 'refused', message },
+        { ...details, with: input.value },
+      )
     const doubt = doubtOf(input) ?? this.#lines.doubt
     this.#lines.setOutput(step, here, answer.output, doubt)
     this.#lines.add(step, here, {
@@ -62,9 +70,10 @@ export class PlanSteps {
   async gate(step: GateStep, here: PlanContext): Promise<void> {
     const input = predictAll(step.with, here)
     const stable = predictTemplate(step.stableMs, here)
+    const timeout = step.timeout && predictTemplate(step.timeout, here)
     const gate = {
       source: step.until.source,
-      timeoutMs: step.gateTimeoutMs,
+      timeoutMs: timeout?.kind === 'value' ? Number(timeout.value) : step.gateTimeoutMs,
       ...(stable.kind === 'value' && typeof stable.value === 'number' ? { stableMs: stable.value } : {}),
     }
     const details = { action: step.gate, effect: 'read', ...this.#lines.undoOf(step, here) } as const

@@ -1,9 +1,16 @@
 import { holds } from '../../dsl/expression/expression.ts'
 import { checkInputs } from '../../dsl/program/inputs.ts'
-import type { CallStep, ForEachStep, Step } from '../../dsl/program/program.ts'
-import { enteredCallee, foreseenCallee } from '../interpreter/callee.ts'
+import type { CallStep, EndStep, ForEachStep, Step } from '../../dsl/program/program.ts'
+import { enteredCallee, foreseenCallee, outputsOf } from '../interpreter/callee.ts'
 import { StepFailure } from '../interpreter/failure.ts'
-import { contextOf, itemsOf, iterations, partContext, rootContext } from '../interpreter/step-context.ts'
+import {
+  contextOf,
+  itemsOf,
+  iterations,
+  mostAtOnce,
+  partContext,
+  rootContext,
+} from '../interpreter/step-context.ts'
 import type { Plan, PlanVerdict } from '../contract/plan.ts'
 import { PlanChanges } from './plan-changes.ts'
 import {
@@ -14,6 +21,7 @@ import {
   type PlanMark,
   predictEach,
   predictExpression,
+  predictTemplate,
 } from './plan-knowledge.ts'
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
@@ -79,7 +87,9 @@ export class Planner {
     for (const step of steps) await this.#step(step, stepIn(parent, step))
   }
 
-  async #step(step: Step, here: PlanContext): Promise<void> {
+  async #step(step: Step, at: PlanContext): Promise<void> {
+    if (at.scope.ended !== undefined) return this.#lines.add(step, at, { certainty: 'sure' }, 'no')
+    const here: PlanContext = at.doubts.get(mayHaveEnded) ? { ...at, happens: 'perhaps' } : at
     const { if: condition } = step
     if (condition === undefined) return this.#withParts(step, here)
     const needed = predictExpression(condition, here, (values) => holds(condition, values))
@@ -114,6 +124,7 @@ export class Planner {
       const rescue = { ...inside(partContext('rescue', here)), happens: 'perhaps' } as const
       const mark = { certainty: 'unknown', because: `it is done only if “${summary}” fails` } as const
       this.#header('rescue', rescue, 'if it fails', mark)
+      if (step.rescue.some(endsRunbook)) here.doubts.set(mayHaveEnded, { kind: 'now', because: mark.because })
       for (const one of step.rescue) this.#lines.add(one, stepIn(inside(rescue), one), mark)
       if (this.#start.preflight?.ended[here.path]?.status === 'rescued')
         for (const name of step.rescue.flatMap(variablesIn))
@@ -124,7 +135,7 @@ export class Planner {
       this.#header('always', always, 'always', { certainty: 'sure' })
       const outer = here.doubts.get('outcome')
       here.doubts.set('outcome', { kind: 'unknown', because: `“${summary}” ends first` })
-      await this.#walk(step.always, inside(always))
+      await this.#walk(step.always, { ...inside(always), scope: here.scope.despiteEnd() })
       here.doubts.set('outcome', outer)
     }
   }
@@ -137,7 +148,7 @@ export class Planner {
   /** In a preflight, passes over a step that has ended, and over a read that no change depends on. */
   #passesOver(step: Step, here: PlanContext): boolean {
     const { preflight } = this.#start
-    if (preflight === undefined || hasBody(step) || step.kind === 'set') return false
+    if (preflight === undefined || hasBody(step) || step.kind === 'set' || step.kind === 'end') return false
     const ended = preflight.ended[here.path]
     if (ended?.output !== undefined) this.#lines.setOutput(step, here, ended.output, undefined)
     if (ended !== undefined) return true
@@ -158,6 +169,8 @@ export class Planner {
         return this.#steps.assert(step, here)
       case 'set':
         return this.#steps.set(step, here)
+      case 'end':
+        return this.#end(step, here)
       case 'wait':
       case 'notify':
         return this.#steps.waitOrNotify(step, here)
@@ -177,8 +190,36 @@ export class Planner {
     }
   }
 
+  /** Unless the end is certain, the steps after it are planned too. */
+  #end(step: EndStep, here: PlanContext): void {
+    this.#lines.add(step, here, { certainty: 'sure' })
+    const summary = this.#lines.summary(step, here)
+    if (here.happens === 'yes' && this.#lines.doubt === undefined) here.scope.end(summary)
+    else here.doubts.set(mayHaveEnded, { kind: 'now', because: `the run may end at “${summary}”` })
+  }
+
+  /** Plans the first round. Only the run knows how many follow. */
+  async #repeat(step: ForEachStep, here: PlanContext): Promise<void> {
+    const summary = this.#lines.summary(step, here)
+    const because = `“${summary}” may take several rounds`
+    this.#lines.add(step, here, { certainty: 'sure', ...this.#lines.undoOf(step, here) })
+    for (const round of iterations([1], step.as, here)) await this.#walk(step.steps, inside(round))
+    this.notes.leaveOpen(`How many rounds “${summary}” takes.`)
+    for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because })
+    for (const one of ownSteps(step)) this.#lines.setUnknown(one, here, because)
+  }
+
   async #each(step: ForEachStep, here: PlanContext): Promise<void> {
-    const items = predictExpression(step.forEach, here, (values) => itemsOf(step, values))
+    if (step.until) return this.#repeat(step, here)
+    const size = step.batch ?? step.atMost
+    const count = size && predictTemplate(size, here)
+    const items =
+      count?.kind === 'unknown'
+        ? count
+        : predictExpression(step.forEach, here, (values) => {
+            mostAtOnce(step, values)
+            return itemsOf(step, values)
+          })
     if (items.kind === 'wrong') return this.#lines.addFailing(step, here, items)
     const { doubts } = here
     const outer = doubts.get(step.as)
@@ -220,11 +261,14 @@ export class Planner {
     const mark = gap === undefined ? { certainty: 'sure' as const } : certaintyOf(gap)
     this.#lines.add(step, here, { ...mark, ...this.#lines.undoOf(step, here) })
     await this.#walk(step.steps, callee)
-    const outputs = predictEach(step.outputs, callee)
+    const outputs = predictEach(step.output ? { whole: step.output } : step.outputs, callee)
     const doubts = outputs.each.map(([, one]) => doubtOf(one)).filter((doubt) => doubt !== undefined)
-    const missing = doubts.find(({ kind }) => kind === 'unknown')
+    const missing = doubts.find(({ kind }) => kind === 'unknown') ?? callee.doubts.get(mayHaveEnded)
     const doubt = missing ? ({ kind: 'partly', because: missing.because } as const) : doubts[0]
-    this.#lines.setOutput(step, here, outputs.known, doubt)
+    if (callee.scope.ended !== undefined)
+      this.#lines.setOutput(step, here, outputsOf(step, callee).output, undefined)
+    else if (!step.output) this.#lines.setOutput(step, here, outputs.known, doubt)
+    else this.#lines.setOutput(step, here, outputs.known['whole'] ?? null, doubts[0])
   }
 }
 
@@ -249,8 +293,19 @@ function knownInputs({ inputs }: CallStep, { known, missing }: ReturnType<typeof
   throw new StepFailure('refused', checked.problems.map(({ message }) => message).join('; '))
 }
 
+/** A step and the steps in it, except those of called runbooks. */
+const ownSteps = (step: Step): readonly Step[] => [
+  step,
+  ...('steps' in step && step.kind !== 'call' ? step.steps.flatMap(ownSteps) : []),
+]
+
 /** The variables that a step and the steps in it set. */
-function variablesIn(step: Step): readonly string[] {
-  if (step.kind === 'set') return Object.keys(step.set).map((name) => `vars.${name}`)
-  return 'steps' in step && step.kind !== 'call' ? step.steps.flatMap(variablesIn) : []
-}
+const variablesIn = (step: Step): readonly string[] =>
+  ownSteps(step).flatMap((one) =>
+    one.kind === 'set' ? Object.keys(one.set).map((name) => `vars.${name}`) : [],
+  )
+
+const endsRunbook = (step: Step): boolean => ownSteps(step).some(({ kind }) => kind === 'end')
+
+/** The doubt under this name says that the runbook may have ended. No expression can read it. */
+const mayHaveEnded = ' end'

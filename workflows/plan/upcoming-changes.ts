@@ -40,6 +40,8 @@ const namesUsedBy = ({ steps }: Program): ReadonlySet<string> =>
 
 function templatesOf(step: Step): readonly Template[] {
   if (step.kind === 'set') return Object.values(step.set)
-  if (step.kind === 'call') return [...Object.values(step.with), ...Object.values(step.outputs)]
+  if (step.kind === 'call')
+    return [...Object.values(step.with), ...Object.values(step.output ? [step.output] : step.outputs)]
+  if (step.kind === 'forEach') return [step.batch ?? [], step.atMost ?? []].flat()
   return 'with' in step ? Object.values(step.with) : []
 }

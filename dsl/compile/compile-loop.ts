@@ -1,0 +1,131 @@
+import { leaveScope } from './absent.ts'
+import { compileCondition, compileExpression } from './compile-expression.ts'
+import { parallelBlock } from './compile-parallel.ts'
+import { compileTemplate } from './compile-template.ts'
+import { complain, rootNames, type BlockContext, type TypeScope } from './compiler.ts'
+import { withGiven } from './given-inputs.ts'
+import type { Expression, Step, Template } from '../program/program.ts'
+import { maxParallelSteps, type StepSource } from './runbook-schema.ts'
+import {
+  durationOf,
+  optionalText,
+  ownFields,
+  rejectKey,
+  type CompileContext,
+  type StepBody,
+} from './step-site.ts'
+import { dyn, typeText, type Type } from '../expression/types.ts'
+import { childOf, entryOf } from '../yaml/yaml-node.ts'
+
+/** Compiles `forEach` and `repeat`. In a program, both are a `forEach`. */
+
+export function forEachBody(context: CompileContext, source: StepSource['forEach']): StepBody {
+  const { scope, node, key } = context
+  const expected = { text: 'a list', accepts: ({ kind }: Type) => kind === 'list' }
+  const list = compileExpression(context, childOf(node, 'forEach') ?? node, expected)
+  const atOnce = compileAtOnce(context, source)
+  const batch = source.batch === undefined ? undefined : atOnce
+  // A loop in batches is a loop over the batches, with a parallel loop of the same name in it.
+  const innerKey = batch === undefined ? key : `${key}/${key.slice(key.lastIndexOf('/') + 1)}`
+  const prefix = `${innerKey}/`
+  const block =
+    atOnce === undefined ? { ...context.block, prefix } : parallelBlock(context.block, scope, prefix)
+  const item = list?.type.kind === 'list' ? list.type.of : dyn
+  const { steps, changes, scope: inner } = compileRound(context, source.as, item, block)
+  const after = leaveScope(scope, inner, (path) => `${path} can be read only inside its forEach.`)
+  if (list === undefined) return { fields: undefined, scope: after, changes }
+  const loop = { kind: 'forEach', forEach: list.expression, as: source.as, steps } as const
+  if (batch === undefined) return { fields: { ...loop, ...parallelFields(atOnce) }, scope: after, changes }
+  const as = `_${source.as}`
+  const forEach = { source: as, at: list.expression.at, roots: [as] }
+  const ofBatch: Step = {
+    ...ownFields(context),
+    ...loop,
+    key: innerKey,
+    forEach,
+    maxParallel: maxParallelSteps,
+  }
+  return { fields: { ...loop, as, batch, steps: [ofBatch] }, scope: after, changes }
+}
+
+function parallelFields(atOnce: Template | undefined) {
+  if (atOnce === undefined) return {}
+  return atOnce.kind === 'literal'
+    ? { maxParallel: Number(atOnce.value) }
+    : { maxParallel: maxParallelSteps, atMost: atOnce }
+}
+
+/** The `batch` or `maxParallel` of a loop. Undefined if its items are processed one after the other. */
+function compileAtOnce(context: CompileContext, { batch }: StepSource['forEach']): Template | undefined {
+  const message = 'A loop has either "batch" or "maxParallel".'
+  if (batch !== undefined) rejectKey(context, 'maxParallel', { code: 'STEP_KEY', message })
+  const entry = entryOf(context.node, 'batch') ?? entryOf(context.node, 'maxParallel')
+  if (entry === undefined) return undefined
+  const { template, type } = compileTemplate(context, entry.value)
+  if (entry.value.kind === 'scalar' && type.kind === 'string')
+    complain(context.compiler, entry.value.range, {
+      code: 'WRONG_TYPE',
+      message: `"${entry.key}" must be a number, not ${typeText(type)}.`,
+      hint: 'Write a number, or an expression such as ${{ inputs.serial }}.',
+    })
+  return template.kind === 'literal' && template.value === 1 ? undefined : template
+}
+
+export function repeatBody(context: CompileContext, source: StepSource['repeat']): StepBody {
+  const { compiler, scope, node, key } = context
+  const { repeat: most, as } = source
+  const inner = compileRound(context, as, { kind: 'int' }, { ...context.block, prefix: `${key}/` })
+  const after = { scope: { ...inner.scope, locals: scope.locals }, changes: inner.changes }
+  const untilNode = childOf(node, 'until')
+  const afterRound = { ...context, compiler, scope: inner.scope }
+  const until = untilNode && compileCondition(afterRound, untilNode)
+  if (until === undefined) return { fields: undefined, ...after }
+  const own = ownFields(context)
+  const ofRound = (test: string): Expression => ({ source: `${as} ${test}`, at: own.at, roots: [as] })
+  const everyMs = durationOf(context, 'every', source.every)
+  const pause: readonly Step[] =
+    everyMs === undefined
+      ? []
+      : [{ ...own, key: `${key}/wait-0`, kind: 'wait', if: ofRound('> 1'), waitMs: literal(everyMs) }]
+  const { else: otherwise = literal(`After ${most} rounds, this is not true: ${until.source}`) } =
+    optionalText(afterRound, 'else')
+  const last: Step = {
+    ...own,
+    key: `${key}/assert-0`,
+    kind: 'assert',
+    name: literal('the last round has succeeded'),
+    if: ofRound(`== ${most}`),
+    assert: [{ that: until, else: otherwise }],
+  }
+  const rounds = Array.from({ length: most }, (_, index) => index + 1)
+  const forEach = { source: JSON.stringify(rounds), at: own.at, roots: [] }
+  return {
+    fields: { kind: 'forEach', forEach, as, until, steps: [...pause, ...inner.steps, last] },
+    ...after,
+  }
+}
+
+const literal = (value: string | number): Template => ({ kind: 'literal', value })
+
+/** Compiles the steps of a loop, which read its item under a name. */
+function compileRound(context: CompileContext, name: string, item: Type, block: BlockContext) {
+  const { compiler, node, compileInner } = context
+  checkLoopName(context, name)
+  const scope: TypeScope = { ...context.scope, locals: { ...context.scope.locals, [name]: item } }
+  return compileInner(scope, childOf(node, 'steps'), withGiven(compiler, node, block))
+}
+
+function checkLoopName({ compiler, scope, node }: CompileContext, name: string): void {
+  if (!rootNames.includes(name) && !Object.hasOwn(scope.locals, name) && !reservedWords.has(name)) return
+  const at = childOf(node, 'as') ?? childOf(node, 'forEach') ?? node
+  const message = `The name "${name}" is already in use.`
+  complain(compiler, at.range, { code: 'NAME_TAKEN', message, hint: 'Choose another name with "as".' })
+}
+
+/** Keywords, functions and types of CEL. */
+const reservedWords: ReadonlySet<string> = new Set(
+  (
+    'as break const continue else for function if import let loop package namespace return var void while ' +
+    'prototype cel string bool int uint double map list bytes type dyn optional'
+  ).split(' '),
+)
