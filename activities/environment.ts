@@ -1,4 +1,6 @@
+import { createHash } from 'node:crypto'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
+import { cached } from '../dsl/util/cached.ts'
 import { type Allowed, allowedAddresses } from './common/http/allowed.ts'
 import { createHttp } from './common/http/client.ts'
 import type { ClusterKind } from './engine/action/kind.ts'
@@ -19,11 +21,17 @@ export interface EnvironmentOptions {
   readonly kinds?: ReadonlyMap<string, () => ClusterKind>
 }
 
+/** Inventories that reach their hosts in the same way share their connections. */
+const poolKeyOf = cached((hosts: Inventory['hosts']): string => {
+  const logins = Object.values(hosts).map(({ name, address, ssh, workDir }) => [name, address, ssh, workDir])
+  return createHash('sha256').update(JSON.stringify(logins)).digest('hex')
+})
+
 export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment {
   const { loadInventory, record, recordWaitMs, ssh = {}, http = allowedAddresses(undefined) } = options
   const pools = new Map<string, Hosts>()
   const hosts = (inventory: Inventory): Hosts => {
-    const key = JSON.stringify(inventory.hosts)
+    const key = poolKeyOf(inventory.hosts)
     const pool = pools.get(key) ?? createHosts(inventory, ssh)
     pools.set(key, pool)
     return pool

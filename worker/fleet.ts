@@ -40,7 +40,7 @@ export async function loadFleet(
   }
   if (first === undefined || problems.length > 0) throw new InputError(problems.join('\n'))
   const title = `${first.program.title}, on ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'}`
-  const loaded = { ...first, program: { ...first.program, title }, inputs }
+  const loaded = { hash: first.hash, program: { ...first.program, title }, inputs }
   return {
     runbook,
     clusters,

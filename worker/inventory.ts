@@ -1,20 +1,69 @@
+import { statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
-import { readInventory } from '../dsl/inventory/inventory-file.ts'
+import { setImmediate as pause } from 'node:timers/promises'
+import { InputError } from '../activities/common/failure.ts'
+import { readInventory, readInventoryDirectory } from '../dsl/inventory/inventory-file.ts'
+import { type InventoryText, readPart } from '../dsl/inventory/inventory-parts.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
-import { invalidFile, readSettingsFile } from './settings-file.ts'
+import { recordOf } from '../dsl/util/json.ts'
+import { printProblems } from '../dsl/yaml/print.ts'
+import { filesOfDirectory, readChanged, type ReadFile } from './inventory-files.ts'
+import { unreadableFile } from './settings-file.ts'
 
-/** The last inventory of each file. Each step reads the inventory, and it rarely changes. */
-const cache = new Map<string, { readonly text: string; readonly inventory: Inventory }>()
+interface Known {
+  readonly files: ReadonlyMap<string, ReadFile>
+  readonly inventory: Promise<Inventory>
+}
 
-/** Returns the current inventory. Throws `InputError` if the file is missing, or with all its problems. */
-export async function loadInventory(file: string): Promise<Inventory> {
-  const advice = 'set QUORATE_INVENTORY to the file that lists your clusters and hosts.'
-  const text = await readSettingsFile('The inventory', file, advice)
-  const cached = cache.get(file)
-  if (cached?.text === text) return cached.inventory
-  const checked = readInventory({ file, text, baseDirectory: dirname(resolve(file)), home: homedir() })
-  if (!checked.ok) throw invalidFile('The inventory', file, text, checked.problems)
-  cache.set(file, { text, inventory: checked.value })
-  return checked.value
+/** The last inventory at each path, or its problems. Each step asks for the inventory, and it rarely changes. */
+const cache = new Map<string, Known>()
+
+/** Returns the current inventory in a file or directory. Throws `InputError` if it is missing, or with its problems. */
+export async function loadInventory(path: string): Promise<Inventory> {
+  const known = cache.get(path)
+  const { isDirectory, files } = currentFiles(path, known)
+  const texts = [...files.values()].map(({ content }) => content)
+  const isSame =
+    known?.files.size === files.size && texts.every((one) => known.files.get(one.file)?.content === one)
+  const inventory = isSame ? known.inventory : parsed(path, isDirectory, texts)
+  cache.set(path, { files, inventory })
+  return inventory
+}
+
+function currentFiles(path: string, known: Known | undefined) {
+  try {
+    const isDirectory = statSync(path).isDirectory()
+    return { isDirectory, files: readChanged(isDirectory ? filesOfDirectory(path) : [path], known?.files) }
+  } catch (error) {
+    if (error instanceof InputError) throw error
+    const { path: failed } = recordOf(error)
+    const file = typeof failed === 'string' ? failed : path
+    const advice = 'set QUORATE_INVENTORY to the file or directory that lists your clusters and hosts.'
+    throw unreadableFile('The inventory', file, file === path ? advice : 'repair or remove it.', error)
+  }
+}
+
+async function parsed(
+  path: string,
+  isDirectory: boolean,
+  texts: readonly InventoryText[],
+): Promise<Inventory> {
+  const [{ text } = { text: '' }] = texts
+  const home = homedir()
+  if (isDirectory) await readInTurns(texts)
+  const checked = isDirectory
+    ? readInventoryDirectory(path, texts, { baseDirectory: resolve(path), home })
+    : readInventory({ file: path, text, baseDirectory: dirname(resolve(path)), home })
+  if (checked.ok) return checked.value
+  const all = new Map(texts.map((one) => [one.file, one.text]))
+  throw new InputError(`The inventory has errors.\n${printProblems(checked.problems, all)}`)
+}
+
+/** Parsing all files at once would hold up the heartbeats of running steps. */
+async function readInTurns(texts: readonly InventoryText[]): Promise<void> {
+  for (const text of texts) {
+    readPart(text)
+    await pause()
+  }
 }

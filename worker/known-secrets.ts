@@ -4,6 +4,7 @@ import { unescape } from 'node:querystring'
 import { readPassword } from '../activities/etcd/client/token.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
+import { cached } from '../dsl/util/cached.ts'
 import type { Channels } from './channels.ts'
 import type { Configuration, WorkerVariables } from './configuration.ts'
 
@@ -27,35 +28,53 @@ export function learnSettings(environment: WorkerVariables, { temporal, audit }:
  * Unreadable files are ignored here. The action that needs one reports the error.
  */
 export async function learnInventory(inventory: Inventory): Promise<Inventory> {
-  const { hosts, clusters } = inventory
-  const files = [
-    ...Object.values(hosts).map(({ name, ssh }) => [`ssh.identity of ${name}`, ssh.identity] as const),
-    ...Object.values(clusters).flatMap(({ name, tls, backup }) => [
-      [`clusters.${name}.tls.key`, tls?.key] as const,
-      ['age identity', backup?.identity] as const,
-    ]),
-  ]
-  // One key often serves all hosts. It gets the first name.
-  const names = new Map(files.toReversed().map(([name, file]) => [file, name]))
-  await Promise.all([
-    ...[...names].map(([file, name]) => learnFile(name, file).catch(() => undefined)),
-    ...Object.values(clusters).map(
-      ({ name, auth }) => auth && readPassword(name, auth).catch(() => undefined),
-    ),
-  ])
+  const changed = secretsOf(inventory).flatMap((secret) => {
+    const version = versionOf(secret)
+    return version === undefined || version === learnt.get(secret.key) ? [] : [{ secret, version }]
+  })
+  for (const { secret, version } of changed)
+    await secret.learn().then(
+      () => learnt.set(secret.key, version),
+      () => undefined,
+    )
   return inventory
 }
 
-/** The modification time of each file that was read. */
-const readFiles = new Map<string, number>()
+interface InventorySecret {
+  /** The path of a key, or the reference to a password. */
+  readonly key: string
+  readonly learn: () => Promise<unknown>
+}
 
-async function learnFile(name: string, file: string | undefined): Promise<void> {
-  if (file === undefined) return
-  // Every step asks for this time. With a promise, that takes several times as long.
-  const changedMs = statSync(file).mtimeMs
-  if (readFiles.get(file) === changedMs) return
-  secrets.addLines(name, await readFile(file, 'latin1'))
-  readFiles.set(file, changedMs)
+const secretsOf = cached(({ hosts, clusters }: Inventory): readonly InventorySecret[] => {
+  const key = (name: string, file: string | undefined) =>
+    file === undefined
+      ? []
+      : [{ key: file, learn: async () => secrets.addLines(name, await readFile(file, 'latin1')) }]
+  const all = [
+    ...Object.values(hosts).flatMap(({ name, ssh }) => key(`ssh.identity of ${name}`, ssh.identity)),
+    ...Object.values(clusters).flatMap(({ name, tls, backup, auth }) => [
+      ...key(`clusters.${name}.tls.key`, tls?.key),
+      ...key('age identity', backup?.identity),
+      ...(auth ? [{ key: auth.password, learn: () => readPassword(name, auth) }] : []),
+    ]),
+  ]
+  // One key often serves all hosts. It gets the first name.
+  return [...new Map(all.toReversed().map((secret) => [secret.key, secret])).values()]
+})
+
+/** The version of each secret that was registered. */
+const learnt = new Map<string, string | number>()
+
+/** A value that changes with the secret. Undefined if there is no secret. */
+function versionOf({ key }: InventorySecret): string | number | undefined {
+  if (key.startsWith('env:')) return process.env[key.slice('env:'.length)]
+  try {
+    // Every step asks for this time. With a promise, that takes several times as long.
+    return statSync(key.replace(/^file:/, ''), { throwIfNoEntry: false })?.ctimeMs
+  } catch {
+    return undefined
+  }
 }
 
 /** Registers the addresses of channels, because everybody who knows an address can post there. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { catalogue } from '../activities/catalogue.ts'
 import { InputError } from '../activities/common/failure.ts'
+import { noAfterSteps } from '../dsl/inventory/inventory.ts'
 import { hashOf, loadRunbook } from './load.ts'
 import { findRunbooks, ownRunbooks } from './runbooks.ts'
 
@@ -18,7 +19,8 @@ steps:
     with: { cluster: '\${{ inputs.cluster }}' }
 ${extra}`
 
-const inventory = { hosts: {}, clusters: { demo: { members: {} } } }
+const demo = { name: 'demo', members: {}, spares: [], etcd: {}, after: noAfterSteps }
+const inventory = { file: 'inventory.yaml', hosts: {}, clusters: { demo } }
 let directory: string
 let doubles: string
 beforeAll(() => {

@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { InputError } from '../activities/common/failure.ts'
+import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
 import { canonicalText } from '../dsl/util/canonical.ts'
-import type { KnownNames } from '../dsl/program/input-names.ts'
+import { inventoryFacts } from '../dsl/inventory/inventory-facts.ts'
+import type { Inventory } from '../dsl/inventory/inventory.ts'
+import { keepInventory } from '../dsl/inventory/kept-inventory.ts'
 import { render } from '../dsl/expression/expression.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
@@ -16,12 +19,14 @@ export interface LoadOptions {
   readonly inputs: Json
   readonly directories: readonly string[]
   readonly catalogue: Catalogue
-  readonly inventory: KnownNames
+  readonly inventory: Inventory
 }
 
 export interface Loaded {
   readonly program: Program
   readonly inputs: Readonly<Record<string, Json>>
+  /** What the run keeps of the inventory. */
+  readonly inventory?: Readonly<Record<string, Json>>
   /** The SHA-256 of the program's canonical JSON, in hex. */
   readonly hash: string
 }
@@ -37,7 +42,23 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
     )
   }
   refuseUnknownCluster(program, checked.value)
-  return { program, inputs: checked.value, hash }
+  return { program, inputs: checked.value, hash, ...keptOf(program, checked.value, inventory) }
+}
+
+/** Throws `InputError` for what the inventory lacks, and for a secret, which Temporal and the record would keep. */
+function keptOf(program: Program, inputs: Loaded['inputs'], all: Inventory): Pick<Loaded, 'inventory'> {
+  const kept = keepInventory(program, inputs, inventoryFacts(all))
+  if (!kept.ok)
+    throw new InputError(
+      `"${program.name}" cannot run with this inventory. Nothing was touched.\n${kept.problems.join('\n')}`,
+    )
+  const { inventory } = kept
+  if (inventory === undefined) return {}
+  const found = secrets.named(JSON.stringify(inventory)).join(', ')
+  if (found === '') return { inventory }
+  throw new InputError(
+    `The runbook reads a secret from the inventory (${found}). Write env:NAME or file:PATH there instead. Nothing was touched.`,
+  )
 }
 
 const optionHint = (problems: readonly { readonly input: string }[]): string =>

@@ -7,7 +7,11 @@ import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Loaded } from './load.ts'
 
 /** Returns the pin of the plan with this workflow ID. Throws `InputError` unless it is a plan of the same run. */
-export async function readPlanPin(client: Client, id: string, { hash, inputs }: Loaded): Promise<PlanPin> {
+export async function readPlanPin(
+  client: Client,
+  id: string,
+  { hash, inputs, inventory = {} }: Loaded,
+): Promise<PlanPin> {
   const refused = (why: string) =>
     new InputError(`The plan "${id}" ${why}. Make a new plan. Nothing was touched.`)
   const handle = client.workflow.getHandle<() => Promise<Plan>>(id)
@@ -18,6 +22,8 @@ export async function readPlanPin(client: Client, id: string, { hash, inputs }: 
   const plan = await handle.result()
   if (plan.hash !== hash) throw refused('was made for another runbook, or another version of it')
   if (canonicalText(plan.inputs) !== canonicalText(inputs)) throw refused('was made for other inputs')
+  if (canonicalText(plan.inventory ?? {}) !== canonicalText(inventory))
+    throw refused('read other values from the inventory than it has now')
   if (plan.verdict.kind === 'refused')
     throw refused(`says that the run would be refused: ${plan.verdict.why.replace(/\.$/, '')}`)
   const { fingerprint } = plan

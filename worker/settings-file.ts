@@ -7,12 +7,15 @@ import type { Problem } from '../dsl/yaml/problem.ts'
 /** Reads a file that a setting names. Throws `InputError` with the advice when that fails. */
 export async function readSettingsFile(title: string, file: string, advice: string): Promise<string> {
   try {
-    // Every step reads the inventory. With promises, that takes several times as long.
     return readTextSync(file)
   } catch (error) {
-    const reason = errorCodeOf(error) === 'ENOENT' ? 'does not exist' : `cannot be read (${messageOf(error)})`
-    throw new InputError(`${title} ${file} ${reason}: ${advice}`, { cause: error })
+    throw unreadableFile(title, file, advice, error)
   }
+}
+
+export function unreadableFile(title: string, file: string, advice: string, error: unknown): InputError {
+  const reason = errorCodeOf(error) === 'ENOENT' ? 'does not exist' : `cannot be read (${messageOf(error)})`
+  return new InputError(`${title} ${file} ${reason}: ${advice}`, { cause: error })
 }
 
 /** Makes the error for an invalid file. It shows each problem with its position. */

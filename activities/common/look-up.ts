@@ -1,4 +1,5 @@
 import type { Cluster, Host, Inventory } from '../../dsl/inventory/inventory.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { InputError } from './failure.ts'
 
 // Each function returns an entry of the inventory by its name. For an unknown name it throws an `InputError` that lists
@@ -55,6 +56,7 @@ function named<Value>(
   messageFor: (known: string) => string,
 ): Value {
   const found = Object.hasOwn(all, name) ? all[name] : undefined
-  if (found === undefined) throw new InputError(messageFor(Object.keys(all).join(', ') || 'none'))
-  return found
+  if (found !== undefined) return found
+  const names = Object.keys(all)
+  throw new InputError(messageFor(names.length > 30 ? listed(names, 30) : names.join(', ') || 'none'))
 }

@@ -29,6 +29,17 @@ const head = (effect = 'read') =>
 const host = 'inputs:\n  host: { description: The host }\n'
 const fileOf = (text: string) => readOwnAction(join(directory, 'label.yaml'), text)
 
+const described = () => ({
+  hosts: {
+    a: {
+      ...lab.inventory.hosts['a'],
+      labels: { 'app.role': 'web' },
+      vars: { port: 80, odd: `'$(x)\n`, list: [1], x: 1, X: 2 },
+    },
+  },
+  clusters: { cache: { name: 'cache', members: { m: 'a' }, spares: [], vars: { master: 'main' } } },
+})
+
 let steps = 0
 async function run(text: string, inputs: object): Promise<unknown> {
   const own = fileOf(text)
@@ -37,6 +48,7 @@ async function run(text: string, inputs: object): Promise<unknown> {
   const step = `step-${(steps += 1)}`
   const context = {
     run: { id: 'r', key: 'r' },
+    inventory: { ...lab.inventory, ...described() },
     step,
     timeoutMs: 30_000,
     signal,
@@ -125,3 +137,24 @@ test.each<[name: string, text: string, problems: readonly string[]]>([
   const found = read.ok ? [] : read.problems.map(({ code, from }) => `${code} ${from.line}:${from.column}`)
   expect(found).toEqual(expected)
 })
+
+test.each(['host', 'worker'])(
+  'a program on the %s gets the labels and variables of its host and cluster',
+  async (on) => {
+    const program = `outputs:
+  all: { type: any, description: The JSON }
+  simple: { description: The variables }
+run: |
+  odd=$(printf %s "$INVENTORY_HOST_VAR_ODD" | wc -c)
+  printf '{"all":%s,"simple":"%s"}' "$INVENTORY_JSON" "$INVENTORY_HOST_LABEL_APP_ROLE $INVENTORY_HOST_VAR_PORT $INVENTORY_CLUSTER_VAR_MASTER $((odd)) \${INVENTORY_HOST_VAR_X-ambiguous}"
+`
+    const { address, labels, vars } = described().hosts.a
+    expect(await run(`${head()}on: ${on}\n${host}${program}`, { host: 'a' })).toEqual({
+      simple: 'web 80 main 6 ambiguous',
+      all: {
+        host: { name: 'a', address, labels, vars },
+        cluster: { name: 'cache', members: { m: 'a' }, labels: {}, vars: { master: 'main' } },
+      },
+    })
+  },
+)

@@ -12,6 +12,7 @@ import { parsedJson } from '../common/redact/returned.ts'
 import { resolveSecret } from '../common/redact/secret-value.ts'
 import { type OwnCommand, resultOf, runChanging, runReading } from './command.ts'
 import { withVariables } from './command-input.ts'
+import { inventoryVariables } from './inventory-variables.ts'
 
 /** Makes an action of the catalogue from one that users describe in a file. */
 export function actionFrom(own: OwnAction): Action {
@@ -47,7 +48,7 @@ async function perform(own: OwnAction, inputs: Values, context: ActionContext): 
   const { on, spec } = own
   const reads = spec.effect === 'read'
   if (typeof on !== 'string') return outputOf(await activity(on, inputs, reads, context), spec)
-  const command = await commandFrom(own, inputs)
+  const command = await commandFrom(own, inputs, inventoryVariables(context, inputs))
   if (on === 'host') return (await (reads ? runReading : runChanging)(command, context)).returned
   const program = { ...command.command, reads, directory: dirname(own.file) }
   return resultOf(command, await context.program(program)).returned
@@ -64,7 +65,11 @@ function activity(
   return context.callExternalActivity({ ...on, key, input, timeoutMs: context.timeoutMs })
 }
 
-async function commandFrom({ on, run, secrets, spec }: OwnAction, inputs: Values): Promise<OwnCommand> {
+async function commandFrom(
+  { on, run, secrets, spec }: OwnAction,
+  inputs: Values,
+  ofInventory: Readonly<Record<string, string>>,
+): Promise<OwnCommand> {
   const known = await Promise.all(
     secrets.map(async (name) => {
       const reference = asText(inputs[name] ?? '')
@@ -75,7 +80,11 @@ async function commandFrom({ on, run, secrets, spec }: OwnAction, inputs: Values
   return {
     host: on === 'host' ? asText(inputs['host'] ?? '') : 'the machine of the worker',
     exitCodes: {},
-    command: await withVariables({ run, env: variablesFor(given), stdin: JSON.stringify(given) }),
+    command: await withVariables({
+      run,
+      env: { ...ofInventory, ...variablesFor(given) },
+      stdin: JSON.stringify(given),
+    }),
     read: (output) => (hasOutputs(spec) ? conformed(parsedJson(output), spec.output) : {}),
   }
 }

@@ -29,6 +29,10 @@ const returning: InventoryEdit<Parameters<typeof returnHost>[1]> = {
 const newScheme: InventoryEdit<Parameters<typeof setScheme>[1]> = {
   fact: ({ scheme }) => `its scheme is ${scheme}`,
   change: setScheme,
+  parts: ({ clusters, hosts, defaults }, _, { name, members, spares }) => ({
+    writes: [clusters[name], ...[...Object.values(members), ...spares].map((host) => hosts[host])],
+    reads: [defaults],
+  }),
 }
 
 export const inventoryAdd = defineAction({

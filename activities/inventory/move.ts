@@ -6,7 +6,8 @@ import { editedInventory, editInventory, editPreconditions, type InventoryEdit }
 
 const move: InventoryEdit<{ readonly cluster: string; readonly member: string; readonly host: string }> = {
   fact: ({ member, host }) => `${member} is on ${host}`,
-  change: (text, { cluster, member, host }) => moveMember(text, { cluster, member, to: host }),
+  change: (text, { cluster, member, host }, others) =>
+    moveMember(text, { cluster, member, to: host }, others),
 }
 
 export const inventoryMove = defineAction({

@@ -9,7 +9,8 @@ export const lint: Command = {
   name: 'lint',
   usage: 'FILE|DIRECTORY ...',
   summary: 'check runbooks, their tests, inventories and policies',
-  details: `The keys of a file tell which kind it is. Exit code 2 means that there are problems. Warnings do not count.`,
+  details: `The keys of a file tell which kind it is. Exit code 2 means that there are problems. Warnings do not count.
+The inventory files of one directory are checked together.`,
   flags: {},
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {

@@ -9,7 +9,7 @@ export const worker: Command = {
   summary: 'run a worker until Ctrl-C',
   details: `The worker polls the task queue "quorate" at TEMPORAL_ADDRESS. All settings of Temporal's own tools work too. Without
 settings it joins a running \`quorate up\`.
-  QUORATE_INVENTORY    the inventory
+  QUORATE_INVENTORY    the inventory: a file, or a directory of files
   QUORATE_RUNBOOKS     directories with more runbooks, separated by ":"
   QUORATE_ACTIONS      directories with your own actions, separated by ":"
   QUORATE_POLICY       the file that says who may decide

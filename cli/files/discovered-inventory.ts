@@ -27,6 +27,10 @@ export interface PresentInventory {
 export async function readPresentInventory(file: string): Promise<PresentInventory> {
   if (!existsSync(file)) return { file, inventory: { hosts: {}, clusters: {} } }
   const inventory = await loadInventory(file)
+  if (inventory.parts !== undefined)
+    throw new InputError(
+      `${file} is a directory, and this command writes one file. Name a file outside it with --inventory, and move its hosts and clusters into the directory.`,
+    )
   const text = await readText(file)
   const root = rootOf(text)
   const content = 'ok' in root ? undefined : toJson(root)

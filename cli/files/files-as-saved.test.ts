@@ -213,6 +213,26 @@ describe('lint', () => {
     expect(code).toBe(2)
   })
 
+  test('takes the inventory files of a directory together, unless each is a whole one', async () => {
+    const parts = join(directory, 'parts')
+    const write = (name: string, text: string) => writeFileSync(join(parts, name), `inventory: 1\n${text}\n`)
+    const hosts = 'hosts: { h1: { address: 10.0.0.1 } }'
+    const clusters = 'clusters: { demo: { members: { m1: h1 } } }'
+    mkdirSync(parts)
+    write('a.yaml', hosts)
+    write('b.yaml', clusters)
+    expect(await quorate(['lint', parts])).toEqual({ code: 0, out: 'All 2 files are valid.' })
+    write('b.yaml', `${hosts}\n${clusters}`)
+    expect(await quorate(['lint', parts])).toMatchObject({ code: 2, out: expect.stringContaining('twice') })
+    write('a.yaml', `${hosts}\n${clusters}`)
+    expect(await quorate(['lint', parts])).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('1 warning'),
+    })
+    const inUse = { QUORATE_INVENTORY: parts }
+    expect(await quorate(['lint', join(parts, 'a.yaml')], inUse)).toMatchObject({ code: 2 })
+  })
+
   test('warns of a duration without a unit, and is content', async () => {
     const book = join(directory, 'waits', 'book.yaml')
     mkdirSync(join(directory, 'waits'))

@@ -1,14 +1,12 @@
-import { homedir } from 'node:os'
-import { dirname, resolve } from 'node:path'
-import { readText } from '../../activities/common/text-file.ts'
+import { readTextSync } from '../../activities/common/text-file.ts'
 import { readOwnAction } from '../../dsl/compile/own-action.ts'
 import { readOwnKind } from '../../dsl/compile/own-kind.ts'
-import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
 import { loadActionSpecs } from '../action-specs.ts'
 import { type FileKind, kindOf } from './file-kind.ts'
+import { isInInventory, lintInventories } from './lint-inventories.ts'
 import { type CompileFiles, filesCompiler } from './runbook-files.ts'
 import { loadTests } from './test-files.ts'
 
@@ -24,12 +22,10 @@ export async function lintFiles(
   paths: readonly string[],
   environment: NodeJS.ProcessEnv,
 ): Promise<readonly Linted[]> {
-  const files = await Promise.all(
-    paths.map(async (path) => {
-      const text = await readText(path)
-      return { path, text, kind: kindOf(path, text) }
-    }),
-  )
+  const files = paths.map((path) => {
+    const text = readTextSync(path)
+    return { path, text, kind: isInInventory(path, environment) ? 'inventory' : kindOf(path, text) }
+  })
   // A kind may name an action beside it, although QUORATE_ACTIONS does not have their directory yet.
   const beside = files.flatMap(({ path, text, kind }) => {
     const read = kind === 'action' ? readOwnAction(path, text) : undefined
@@ -40,8 +36,6 @@ export async function lintFiles(
     action: readOwnAction,
     kind: (path, text) => readOwnKind(path, text, catalogue),
     policy: readPolicy,
-    inventory: (file, text) =>
-      readInventory({ file, text, baseDirectory: dirname(resolve(file)), home: homedir() }),
   }
   const settings = files.flatMap(({ path, text, kind }): readonly Linted[] => {
     const read = readers[kind]?.(path, text)
@@ -51,7 +45,15 @@ export async function lintFiles(
   const pathsOf = (wanted: FileKind) => files.flatMap(({ path, kind }) => (kind === wanted ? [path] : []))
   const compile = filesCompiler(environment)
   const runbooks = await lintRunbooks(pathsOf('runbook'), compile)
-  return [...settings, ...runbooks, ...(await lintTests(pathsOf('test'), compile, catalogue))]
+  const inventories = files.flatMap(({ path, text, kind }) =>
+    kind === 'inventory' ? [{ file: path, text }] : [],
+  )
+  return [
+    ...settings,
+    ...lintInventories(inventories, environment),
+    ...runbooks,
+    ...(await lintTests(pathsOf('test'), compile, catalogue)),
+  ]
 }
 
 async function lintRunbooks(paths: readonly string[], compile: CompileFiles): Promise<readonly Linted[]> {

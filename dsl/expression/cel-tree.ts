@@ -11,7 +11,7 @@ const loops: ReadonlySet<string> = new Set([
   'sortBy',
 ])
 
-function childrenOf(node: ASTNode): readonly ASTNode[] {
+export function childrenOf(node: ASTNode): readonly ASTNode[] {
   if (node.op === 'value' || node.op === 'id') return []
   if (node.op === '.' || node.op === '.?') return [node.args[0]]
   if (node.op === 'call') return node.args[1]
@@ -21,7 +21,7 @@ function childrenOf(node: ASTNode): readonly ASTNode[] {
 }
 
 /** The name of a loop's items. Undefined for nodes that are not loops. */
-function loopVariable(node: ASTNode): string | undefined {
+export function loopVariable(node: ASTNode): string | undefined {
   if (node.op !== 'rcall' || !loops.has(node.args[0]) || node.args[2].length < 2) return undefined
   const first = node.args[2][0]
   return first?.op === 'id' ? first.args : undefined

@@ -2,9 +2,11 @@ import { meter } from './cel-meter.ts'
 import { readsOf } from './cel-tree.ts'
 import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
-import { isRecord, mapValues, own, type Json } from '../util/json.ts'
+import { isJsonMap, isRecord, mapValues, own, type Json } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
+import { type PartRead, partsRead, pathOf } from './parts-read.ts'
+import { WantedParts } from './wanted-parts.ts'
 import { limits, resetWork } from './work.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
@@ -19,7 +21,7 @@ export class ExpressionError extends Error {
   }
 }
 
-function placeText({ file, line, column }: Place): string {
+export function placeText({ file, line, column }: Place): string {
   return `${file === undefined ? '' : `${file}, `}line ${line}, column ${column}`
 }
 
@@ -63,9 +65,19 @@ export function asText(value: Json): string {
 
 /** The part of a scope that an expression reads. Keeps the arguments of activities small. */
 export function narrow(expression: Expression, scope: ExpressionScope): ExpressionScope {
-  const { reads } = attempt(expression, () => prepared(expression))
-  return Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
+  const { reads, ofInventory } = attempt(expression, () => prepared(expression))
+  const narrowed = Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
+  const { inventory } = narrowed
+  if (!isJsonMap(inventory)) return narrowed
+  // Each step of a loop over thousands of hosts would otherwise convert them all.
+  const wanted = new WantedParts()
+  for (const { keys, whole } of ofInventory) wanted.add(pathOf(keys, scope), whole)
+  return { ...narrowed, inventory: wanted.of(inventory) }
 }
+
+/** The parts of `inventory` that an expression reads. */
+export const inventoryReadsBy = (expression: Expression): readonly PartRead[] =>
+  attempt(expression, () => prepared(expression)).ofInventory
 
 /**
  * The names that an expression reads, such as `steps.ID`, `vars.NAME`, `inputs.NAME` and `gate`. `steps.*` means that
@@ -100,6 +112,7 @@ type Reads = ReadonlyMap<string, ReadonlySet<string> | 'all'>
 interface Prepared {
   readonly run: (variables: Record<string, unknown>) => unknown
   readonly reads: Reads
+  readonly ofInventory: readonly PartRead[]
   readonly doubles: DoubleTree
 }
 
@@ -156,6 +169,7 @@ function prepared(expression: Expression): Prepared {
   const fresh = {
     run: error === undefined ? parsed : () => fail(error),
     reads: readsByRoot(readsOf(parsed.ast)),
+    ofInventory: partsRead(parsed.ast, 'inventory'),
     doubles: doubleTree(expression.doubles ?? []),
   }
   if (cache.size >= maxCached) cache.clear()

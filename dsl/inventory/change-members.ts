@@ -1,16 +1,18 @@
 import {
   clusterHosts,
   editHosts,
+  nodeIn,
   quoted,
   refused,
   wordOf,
   type ClusterHosts,
+  type OtherTexts,
   type TextEdit,
   type Edited,
   type lists,
 } from './inventory-edit.ts'
 import { lineEnd, lineStart, type Range } from '../yaml/source.ts'
-import { childOf, entriesOf, entryOf, itemsOf, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
+import { entriesOf, itemsOf, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 export interface AddedMember {
   readonly cluster: string
@@ -36,14 +38,18 @@ export interface ReturnedHost {
  * Adds a member to a cluster in the text of an inventory. Its host is removed from `spares` and `leftOut`. Returns the
  * text unchanged if the cluster already has the member.
  */
-export function addMember(text: string, { cluster, member, host }: AddedMember): Edited {
+export function addMember(
+  text: string,
+  { cluster, member, host }: AddedMember,
+  others: OtherTexts = [],
+): Edited {
   const found = clusterHosts(text, cluster)
   if ('ok' in found) return found
   const { root, entries, members, spares, leftOut } = found
   if (members[member] === host) return { ok: true, text }
   if (members[member] !== undefined)
     return refused(`member "${member}" of cluster "${cluster}" is already on host "${members[member]}"`)
-  if (entryOf(childOf(root, 'hosts'), host) === undefined)
+  if (nodeIn(root, others, ['hosts', host]) === undefined)
     return refused(`the inventory has no host "${host}"`)
   const other = Object.keys(members).find((name) => members[name] === host)
   if (other !== undefined) return refused(`host "${host}" already has the member "${other}"`)

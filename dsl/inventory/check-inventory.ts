@@ -8,26 +8,22 @@ import {
 } from '../util/address.ts'
 import { durationHint, parseDuration } from '../util/duration.ts'
 import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './etcd-layout.ts'
+import type { JoinedParts } from './inventory-parts.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
 import { listed, suggest } from '../util/near.ts'
 import type { Problem } from '../yaml/problem.ts'
-import { problemAt, type ProblemDetails, type Source } from '../yaml/source.ts'
-import { entryOf, nodeAt, type Path, type YamlNode } from '../yaml/yaml-node.ts'
+import { problemAt, type ProblemDetails } from '../yaml/source.ts'
+import { entryOf, nodeAt, type Path, type YamlFile } from '../yaml/yaml-node.ts'
 
 interface Check {
-  readonly source: Source
-  readonly root: YamlNode
+  readonly fileAt: JoinedParts['fileAt']
   readonly inventory: InventorySource
   readonly problems: Problem[]
 }
 
 /** Checks an inventory that has a valid structure: its addresses, and references between its parts. */
-export function checkInventory(
-  source: Source,
-  root: YamlNode,
-  inventory: InventorySource,
-): readonly Problem[] {
-  const check: Check = { source, root, inventory, problems: [] }
+export function checkInventory({ content: inventory, fileAt }: JoinedParts): readonly Problem[] {
+  const check: Check = { fileAt, inventory, problems: [] }
   checkAddresses(check)
   checkVia(check)
   for (const [name, hosts] of Object.entries(inventory.groups)) checkGroup(check, name, hosts)
@@ -36,14 +32,21 @@ export function checkInventory(
   return check.problems
 }
 
-function complain({ source, root, problems }: Check, path: Path, complaint: ProblemDetails): void {
+function complain({ fileAt, problems }: Check, path: Path, complaint: ProblemDetails): void {
+  const { source, root } = fileOf(fileAt, path)
   problems.push(problemAt(source, nodeAt(root, path).range, complaint))
 }
 
-function complainAtKey({ source, root, problems }: Check, path: Path, complaint: ProblemDetails): void {
-  const key = String(path.at(-1))
-  const entry = entryOf(nodeAt(root, path.slice(0, -1)), key)
+function complainAtKey({ fileAt, problems }: Check, path: Path, complaint: ProblemDetails): void {
+  const { source, root } = fileOf(fileAt, path)
+  const entry = entryOf(nodeAt(root, path.slice(0, -1)), String(path.at(-1)))
   problems.push(problemAt(source, entry?.keyRange ?? root.range, complaint))
+}
+
+function fileOf(fileAt: Check['fileAt'], path: Path): YamlFile {
+  const file = fileAt(path)
+  if (file === undefined) throw new Error(`No file of the inventory has ${path.join('.')}.`)
+  return file
 }
 
 function checkAddresses(check: Check): void {
@@ -72,8 +75,11 @@ function complainOfAddress(check: Check, path: Path, address: string): void {
   complain(check, path, { code: 'WRONG_VALUE', message, hint: addressHint(address) })
 }
 
-function unknownHost({ inventory }: Check, host: string): ProblemDetails {
-  const hint = suggest(host, Object.keys(inventory.hosts))
+/** A suggestion compares a name with those of all hosts. */
+const maxSuggestions = 10
+
+function unknownHost({ inventory, problems }: Check, host: string): ProblemDetails {
+  const hint = problems.length < maxSuggestions ? suggest(host, Object.keys(inventory.hosts)) : undefined
   return { code: 'UNKNOWN_HOST', message: `There is no host "${host}".`, hint }
 }
 

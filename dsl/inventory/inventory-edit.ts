@@ -55,6 +55,16 @@ export function rootOf(text: string): YamlNode | Refused {
   return refused(`the inventory cannot be read: ${yaml.problems[0]?.message ?? 'it is not YAML'}`)
 }
 
+/** The texts of the other files of an inventory that an edit needs to read. */
+export type OtherTexts = readonly string[]
+
+/** The node at a path, in the text that is edited or in another file. */
+export function nodeIn(root: YamlNode, others: OtherTexts, path: readonly string[]): YamlNode | undefined {
+  const at = (top: YamlNode | Refused) =>
+    'ok' in top ? undefined : path.reduce<YamlNode | undefined>((node, key) => childOf(node, key), top)
+  return others.reduce((found, text) => found ?? at(rootOf(text)), at(root))
+}
+
 /** The value of a scalar as a string; empty for other nodes. */
 export const wordOf = (node: YamlNode): string => (node.kind === 'scalar' ? String(node.value) : '')
 

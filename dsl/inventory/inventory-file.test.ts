@@ -199,7 +199,11 @@ test('SSH settings have defaults', () => {
 test.each([
   ['an unknown key', good.replace('workDir: /q', 'workdir: /q'), ['UNKNOWN_KEY 11:28']],
   ['an unknown key in an inner map', good.replace('clientPort', 'clientport'), ['UNKNOWN_KEY 10:69']],
-  ['no hosts', good.replace(/^hosts:\n( .*\n){3}/m, ''), ['MISSING 1:1']],
+  [
+    'no hosts',
+    good.replace(/^hosts:\n( .*\n){3}/m, ''),
+    ['UNKNOWN_HOST 12:11', 'UNKNOWN_HOST 13:11', 'UNKNOWN_HOST 14:14'],
+  ],
   ['a host without an address', good.replace('{ address: 10.0.0.1 }', '{}'), ['MISSING 9:7']],
   ['a path that is not absolute', good.replace('/data/etcd', 'data'), ['WRONG_VALUE 6:14']],
   ['an invalid port', good.replace('2222', '70000'), ['WRONG_VALUE 10:41']],

@@ -1,9 +1,8 @@
 import { bareAddress, withoutBrackets } from '../util/address.ts'
-import { checkShape } from '../yaml/check-shape.ts'
 import { checkInventory } from './check-inventory.ts'
 import { etcdLayout, runsEtcd, workDirOf } from './etcd-layout.ts'
+import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
 import {
-  inventorySchema,
   type ClusterSource,
   type HostSource,
   type InventorySource,
@@ -23,7 +22,6 @@ import {
 } from './inventory.ts'
 import { mapValues } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
-import { readYaml } from '../yaml/read-yaml.ts'
 import { sortProblems } from '../yaml/source.ts'
 
 export interface InventoryFile {
@@ -35,16 +33,39 @@ export interface InventoryFile {
   readonly home: string
 }
 
-/** Parses an inventory. A host's settings override its cluster's, and those the defaults. Reports all problems. */
+/** Parses an inventory. A host's settings override its cluster's, and those the defaults. Reports its problems. */
 export function readInventory({ file, text, ...directories }: InventoryFile): Checked<Inventory> {
-  const yaml = readYaml(file, text)
-  if (!yaml.ok) return yaml
-  const { source, root } = yaml.value
-  const shaped = checkShape(source, root, inventorySchema, 'an inventory')
-  if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
-  const problems = checkInventory(source, root, shaped.value)
-  if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
-  return { ok: true, value: inventoryFrom(file, shaped.value, (path) => absolutePath(path, directories)) }
+  const joined = checkedParts([{ file, text }])
+  return joined.ok ? { ok: true, value: inventoryFrom(file, joined.value.content, directories) } : joined
+}
+
+/** Parses the files of a directory as one inventory. */
+export function readInventoryDirectory(
+  directory: string,
+  texts: readonly InventoryText[],
+  directories: Directories,
+): Checked<Inventory> {
+  const joined = checkedParts(texts)
+  if (!joined.ok) return joined
+  const { content, fileAt } = joined.value
+  const fileOf = (...path: readonly string[]) => fileAt(path)?.source.file
+  const parts = {
+    defaults: fileOf('defaults'),
+    hosts: mapValues(content.hosts, (_, name) => fileOf('hosts', name)),
+    clusters: mapValues(content.clusters, (_, name) => fileOf('clusters', name)),
+  }
+  return { ok: true, value: { ...inventoryFrom(directory, content, directories), parts } }
+}
+
+/** One missing file causes a problem for each of its hosts. */
+const maxProblems = 200
+
+function checkedParts(texts: readonly InventoryText[]): Checked<JoinedParts> {
+  const joined = joinParts(texts)
+  const problems = joined.ok ? checkInventory(joined.value) : joined.problems
+  return problems.length === 0
+    ? joined
+    : { ok: false, problems: sortProblems(problems).slice(0, maxProblems) }
 }
 
 type Directories = Pick<InventoryFile, 'baseDirectory' | 'home'>
@@ -52,7 +73,8 @@ type Directories = Pick<InventoryFile, 'baseDirectory' | 'home'>
 /** Makes a path on the worker's machine absolute. */
 type Resolve = (path: string) => string
 
-function inventoryFrom(file: string, source: InventorySource, resolve: Resolve): Inventory {
+function inventoryFrom(file: string, source: InventorySource, directories: Directories): Inventory {
+  const resolve: Resolve = (path) => absolutePath(path, directories)
   return {
     file,
     hosts: mapValues(source.hosts, (host, name) => hostFrom(source, name, host, resolve)),

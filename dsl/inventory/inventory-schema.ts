@@ -205,7 +205,8 @@ export const inventorySchema = z.strictObject({
         etcd: etcd.optional(),
       }),
     )
-    .describe('All hosts, by the names that runbooks use.'),
+    .describe('All hosts, by the names that runbooks use.')
+    .default({}),
   groups: z
     .record(named, z.array(z.string()))
     .describe('Lists of hosts, by the names that inputs and expressions use.')

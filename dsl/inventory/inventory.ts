@@ -200,8 +200,18 @@ export interface Cluster {
   readonly after: AfterSteps
 }
 
+/** The file in which each entry of an inventory is written. */
+export interface InventoryParts {
+  readonly defaults: string | undefined
+  readonly hosts: Readonly<Record<string, string | undefined>>
+  readonly clusters: Readonly<Record<string, string | undefined>>
+}
+
 export interface Inventory {
+  /** The file, or the directory of its files. */
   readonly file: string
+  /** Set if `file` is a directory. */
+  readonly parts?: InventoryParts
   readonly hosts: Readonly<Record<string, Host>>
   /** Host names by group. Left out if there are no groups. */
   readonly groups?: Readonly<Record<string, readonly string[]>>

@@ -1,5 +1,14 @@
-import { clusterHosts, editHosts, quoted, refused, wordOf, type Edited } from './inventory-edit.ts'
-import { childOf, entryOf, itemsOf } from '../yaml/yaml-node.ts'
+import {
+  clusterHosts,
+  editHosts,
+  nodeIn,
+  type OtherTexts,
+  quoted,
+  refused,
+  wordOf,
+  type Edited,
+} from './inventory-edit.ts'
+import { childOf, itemsOf } from '../yaml/yaml-node.ts'
 
 export interface Move {
   readonly cluster: string
@@ -9,7 +18,7 @@ export interface Move {
 }
 
 /** Moves a member to a spare host in the text of an inventory. Its old host becomes a spare. */
-export function moveMember(text: string, { cluster, member, to }: Move): Edited {
+export function moveMember(text: string, { cluster, member, to }: Move, others: OtherTexts = []): Edited {
   const found = clusterHosts(text, cluster)
   if ('ok' in found) return found
   const { root, entries, members, spares } = found
@@ -18,7 +27,7 @@ export function moveMember(text: string, { cluster, member, to }: Move): Edited 
   if (from === undefined || host === undefined)
     return refused(`the inventory has no member "${member}" of cluster "${cluster}"`)
   if (from === to) return { ok: true, text }
-  if (entryOf(childOf(root, 'hosts'), to) === undefined) return refused(`the inventory has no host "${to}"`)
+  if (nodeIn(root, others, ['hosts', to]) === undefined) return refused(`the inventory has no host "${to}"`)
   const spare = itemsOf(entries.spares?.value).find((item) => wordOf(item) === to)
   if (spare === undefined) return refused(`"${to}" is not a spare of cluster "${cluster}"`)
   const edits = [

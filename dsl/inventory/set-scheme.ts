@@ -1,10 +1,12 @@
 import {
   applyEdits,
+  nodeIn,
   refused,
   rootOf,
   unsafeLayout,
   wordOf,
   wordsOf,
+  type OtherTexts,
   type TextEdit,
   type Edited,
 } from './inventory-edit.ts'
@@ -20,11 +22,11 @@ export interface SchemeChange {
  * Changes the scheme of a cluster in the text of an inventory. Existing settings of the cluster and its hosts are
  * changed. If there is none and the default differs, a setting is added to the cluster.
  */
-export function setScheme(text: string, { cluster, scheme }: SchemeChange): Edited {
-  const edits = editsFor(text, cluster, scheme)
+export function setScheme(text: string, { cluster, scheme }: SchemeChange, others: OtherTexts = []): Edited {
+  const edits = editsFor(text, cluster, scheme, others)
   if ('ok' in edits) return edits
   const edited = applyEdits(text, edits)
-  const missing = editsFor(edited, cluster, scheme)
+  const missing = editsFor(edited, cluster, scheme, others)
   return 'ok' in missing || missing.length > 0 ? unsafeLayout : { ok: true, text: edited }
 }
 
@@ -33,22 +35,24 @@ function editsFor(
   text: string,
   name: string,
   scheme: string,
+  others: OtherTexts,
 ): readonly TextEdit[] | Extract<Edited, { readonly ok: false }> {
   const root = rootOf(text)
   if ('ok' in root) return root
-  const cluster = childOf(childOf(root, 'clusters'), name)
+  const here = childOf(childOf(root, 'clusters'), name)
+  const cluster = nodeIn(root, others, ['clusters', name])
   if (cluster?.kind !== 'map') return refused(`the inventory has no cluster "${name}"`)
   const members = entriesOf(childOf(cluster, 'members')).map(({ value }) => wordOf(value))
   const hosts = [...members, ...wordsOf(entryOf(cluster, 'spares'))]
-  const own = schemeOf(cluster)
+  const own = schemeOf(here)
   const settings = [own, ...hosts.map((host) => schemeOf(childOf(childOf(root, 'hosts'), host)))]
-  const byDefault = schemeOf(childOf(root, 'defaults'))
+  const byDefault = schemeOf(nodeIn(root, others, ['defaults']))
   const isDefault = scheme === (byDefault === undefined ? 'http' : wordOf(byDefault))
   return [
     ...settings.flatMap((setting) =>
       setting === undefined || wordOf(setting) === scheme ? [] : [{ range: setting.range, text: scheme }],
     ),
-    ...(own !== undefined || isDefault ? [] : addedScheme(text, cluster, scheme)),
+    ...(here === undefined || own !== undefined || isDefault ? [] : addedScheme(text, here, scheme)),
   ]
 }
 

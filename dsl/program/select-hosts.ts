@@ -33,8 +33,7 @@ const isLabel = (term: string): boolean => /^[^&!]*=[^&]*$/.test(term)
  * A term that matches nothing is an error, because it is probably misspelt. The result may be empty.
  */
 export function selectHosts(terms: readonly string[], inventory: SelectableHosts): SelectedHosts {
-  const searches = terms.filter((term) => !isPlainName(withoutNot(term))).flatMap((term) => term.split('&'))
-  if (searches.length > maxSearches)
+  if (hasTooManySearches(terms))
     return { ok: false, message: `a selection may have at most ${maxSearches} labels and patterns` }
   const matched = new Map(terms.map((term) => [term, hostsMatching(term, inventory)]))
   const isGroup = (term: string) => own(inventory.groups ?? {}, withoutNot(term)) !== undefined
@@ -57,6 +56,17 @@ export function selectHosts(terms: readonly string[], inventory: SelectableHosts
   const candidates = isFromAll ? Object.keys(inventory.hosts).toSorted() : [...hostsOf(added)]
   return { ok: true, names: candidates.filter((host) => hasLabels(host) && !excluded.has(host)) }
 }
+
+/** The hosts on which the result of a selection depends. */
+export function hostsConcerned(terms: readonly string[], inventory: SelectableHosts): readonly string[] {
+  if (terms.length === 0 || hasTooManySearches(terms)) return []
+  if (terms.every((term) => term.startsWith('!'))) return Object.keys(inventory.hosts)
+  return terms.flatMap((term) => hostsMatching(term, inventory))
+}
+
+const hasTooManySearches = (terms: readonly string[]): boolean =>
+  terms.filter((term) => !isPlainName(withoutNot(term))).flatMap((term) => term.split('&')).length >
+  maxSearches
 
 const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 

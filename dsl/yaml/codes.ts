@@ -1,7 +1,7 @@
 /** All problem codes, each with its meaning and remedy. `docs/errors.md` is generated from this list. */
 export const codes = {
   FILE_TOO_BIG:
-    'Files are limited to 256 KiB. The size is checked before parsing. Split the runbook, or remove what does not belong in it.',
+    'Files are limited to 256 KiB. The size is checked before parsing. Split a runbook with `call`. Split an inventory into files in one directory, and set QUORATE_INVENTORY to that directory.',
   NESTED_TOO_DEEP:
     'Lists and maps may be nested at most 64 levels deep. Deeper nesting could crash the parser, so it is rejected before parsing.',
   YAML_SYNTAX:
@@ -10,7 +10,8 @@ export const codes = {
     'The file is neither UTF-8 nor UTF-16. Save it as UTF-8. Editors offer this under "Save as" or "Encoding".',
   MORE_THAN_ONE_DOCUMENT:
     'A file may contain only one YAML document. Remove the `---` line and everything below it, or move that part to its own file.',
-  DUPLICATE_KEY: 'A map contains the same key twice. Remove or rename one of them.',
+  DUPLICATE_KEY:
+    'A map contains the same key twice, or two files of an inventory define the same name. Remove or rename one of them.',
   KEY_NOT_TEXT: 'Keys must be strings. A list, a map or an empty key is not allowed.',
   FORBIDDEN_KEY:
     'The keys `__proto__`, `constructor` and `prototype` are not allowed, because they have a special meaning in JavaScript.',
@@ -61,7 +62,7 @@ export const codes = {
   TEMPLATE:
     'A `${{` has no `}}`, there is no expression between them, or the template is in a place where templates are not evaluated.',
   UNKNOWN_HOST: 'The inventory has no host with this name.',
-  HOST_TWICE: 'The cluster lists the host twice. A host can run only one member of a cluster.',
+  HOST_TWICE: 'The cluster or group lists the host twice. A host can run only one member of a cluster.',
   SPARE_IS_MEMBER: 'The spare host already runs a member of the same cluster.',
   SAME_ENDPOINT:
     'Two members or spares of a cluster, or members of two clusters, have the same address and port. Clusters may share a spare.',

@@ -28,6 +28,8 @@ export interface Plan {
   readonly given: Readonly<Record<string, Json>>
   /** The checked inputs, with defaults. */
   readonly inputs: Readonly<Record<string, Json>>
+  /** The parts of the inventory that the run would keep for its expressions. */
+  readonly inventory?: Readonly<Record<string, Json>>
   /** The declared type of each input, so that clients can show `10s` for the milliseconds in `inputs`. */
   readonly types?: Readonly<Record<string, InputSpec['type']>>
   readonly effect: Effect

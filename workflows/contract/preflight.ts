@@ -12,6 +12,10 @@ export interface PreflightRequest {
   readonly run: RunIdentity
   readonly program: Program
   readonly inputs: Readonly<Record<string, Json>>
+  /** Missing in requests of older workers. */
+  readonly by?: string
+  /** See `LoadedRun`. */
+  readonly inventory?: Readonly<Record<string, Json>> | undefined
   readonly startedAt: string
   readonly ended: EndedSteps
   /** What a run without a cluster locks. */

@@ -258,6 +258,8 @@ export interface LoadedRun {
   readonly program: Program
   /** The checked inputs: with defaults, durations in milliseconds, sizes in bytes. */
   readonly inputs: Readonly<Record<string, Json>>
+  /** The parts of the inventory that the program may read, as they were at the start. Missing if it reads none. */
+  readonly inventory?: Readonly<Record<string, Json>>
   /** The sha256 of the program's canonical JSON, in hex. */
   readonly hash: string
   readonly by: string

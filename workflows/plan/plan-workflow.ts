@@ -12,6 +12,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { escaped } from '../interpreter/escaped.ts'
+import { initialValues } from '../interpreter/initial-values.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import type { HolderRequest, LoadedRun, LoadRequest } from '../contract/run-api.ts'
 import { asEndFailure, failure } from '../run/end-failure.ts'
@@ -82,7 +83,7 @@ async function planned(
     run: { id, key },
     ...(by !== undefined && { by }),
   })
-  const { program, inputs, hash, heartbeatTimeoutMs, lock, refusal } = loaded
+  const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
   const [sight, holder, durations] = await Promise.all([
@@ -101,12 +102,12 @@ async function planned(
   const startedAt = new Date(madeMs).toISOString()
   const preflight = (ended: EndedSteps) =>
     runPreflight(
-      { run: identity, program, inputs, startedAt, ended, lock, optionalToo: true },
+      { run: identity, program, inputs, by: loaded.by, inventory, startedAt, ended, lock, optionalToo: true },
       heartbeatTimeoutMs,
     )
   const made = await makePlan({
     program,
-    given: { inputs, run: { id, runbook, startedAt } },
+    given: initialValues(loaded, identity, startedAt),
     ports: {
       ...planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
       ...(loaded.preflight && refusal === undefined && { preflight }),
@@ -121,6 +122,7 @@ async function planned(
     hash,
     given,
     inputs,
+    ...(inventory && { inventory }),
     types: Object.fromEntries(Object.entries(program.inputs).map(([name, { type }]) => [name, type])),
     effect: program.effect,
     by: loaded.by,

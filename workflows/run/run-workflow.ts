@@ -22,6 +22,7 @@ import { openChatRefusals } from './chat-refusals.ts'
 import { failure } from './end-failure.ts'
 import { type SplitInput, takeOptions } from './run-options.ts'
 import { canBeHandedOver } from './history.ts'
+import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { keepEvidence } from './keep-evidence.ts'
@@ -198,12 +199,12 @@ interface Interpreted {
 
 async function interpreted({ session, carried, input, monitor, override }: Interpreted): Promise<RunEnd> {
   const { loaded, startedMs, state } = carried
-  const { program, inputs, heartbeatTimeoutMs } = loaded
+  const { program, inputs, by, inventory, heartbeatTimeoutMs } = loaded
   const startedAt = new Date(startedMs).toISOString()
   const preflight = (ended: RunState['results']) =>
     interruptible(session, () =>
       runPreflight(
-        { run: session.identity, program, inputs, startedAt, ended, lock: loaded.lock },
+        { run: session.identity, program, inputs, by, inventory, startedAt, ended, lock: loaded.lock },
         heartbeatTimeoutMs,
       ),
     )
@@ -218,8 +219,7 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
       canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
     continueAsNew: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
   })
-  const { id, runbook } = session.identity
-  return interpret(program, { inputs, run: { id, runbook, startedAt } }, ports, state, override)
+  return interpret(program, initialValues(loaded, session.identity, startedAt), ports, state, override)
 }
 
 const handedOver = (session: RunSession, carried: Carried): Carried => ({

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { setAddress } from '../../../dsl/inventory/set-address.ts'
+import { own } from '../../../dsl/util/json.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { yes } from '../../common/answer.ts'
 import { clusterNamed, hostNamed } from '../../common/look-up.ts'
@@ -23,6 +24,8 @@ interface NewAddress {
 const newAddress: InventoryEdit<NewAddress> = {
   fact: ({ host, address }) => `${host} has the address ${address}`,
   change: (text, { host, address }) => setAddress(text, { host, address }),
+  // For an unknown host, the file of the cluster gives the refusal.
+  parts: ({ hosts, clusters }, { host, cluster }) => ({ writes: [own(hosts, host) ?? clusters[cluster]] }),
 }
 
 export const inventoryAddress = defineAction({

@@ -1,6 +1,7 @@
 import { networkInterfaces } from 'node:os'
-import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
+import { cached } from '../../../dsl/util/cached.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
 import type { Connection } from './connection.ts'
@@ -59,18 +60,24 @@ function isThisMachine({ address, ssh }: Host): boolean {
 }
 
 /** Returns true if another member on this machine has the same port at another address. */
-function sharesPort({ hosts, clusters }: Inventory, host: Host, address: string, port: number): boolean {
-  const machine = ({ address: at, ssh }: Host) =>
-    `${isLoopback(at) ? 'loopback' : normalAddress(at)} ${ssh.via}`
-  return Object.values(clusters)
-    .flatMap(({ etcd }) => Object.entries(etcd))
-    .some(([name, layout]) => {
-      const other = hosts[name]
-      if (other === undefined || machine(other) !== machine(host)) return false
-      const own = [layout.address, layout.clientAddress].includes(address)
-      return !own && [layout.clientPort, layout.peerPort].includes(port)
-    })
+function sharesPort(inventory: Inventory, host: Host, address: string, port: number): boolean {
+  return (layoutsByMachine(inventory).get(machineOf(host)) ?? []).some((layout) => {
+    const own = [layout.address, layout.clientAddress].includes(address)
+    return !own && [layout.clientPort, layout.peerPort].includes(port)
+  })
 }
+
+const machineOf = ({ address, ssh }: Host): string =>
+  `${isLoopback(address) ? 'loopback' : normalAddress(address)} ${ssh.via}`
+
+const layoutsByMachine = cached(({ hosts, clusters }: Inventory) => {
+  const layouts = new Map<string, readonly EtcdLayout[]>()
+  for (const [name, layout] of Object.values(clusters).flatMap(({ etcd }) => Object.entries(etcd))) {
+    const machine = hosts[name] && machineOf(hosts[name])
+    if (machine !== undefined) layouts.set(machine, [...(layouts.get(machine) ?? []), layout])
+  }
+  return layouts
+})
 
 interface Port {
   readonly address: string

@@ -1,0 +1,134 @@
+import type { ASTNode } from '@marcbachmann/cel-js'
+import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
+import { childrenOf, loopVariable } from './cel-tree.ts'
+
+/** Finds the parts of a large variable that an expression reads, so that the others can be left out. */
+
+/** A variable with fields and indexes behind it: `inventory.hosts[inputs.host].vars`. */
+interface Chain {
+  readonly root: string
+  readonly keys: readonly Key[]
+}
+
+/** A name, the value of another chain, each item of a list or key of a map, or a key that only CEL can compute. */
+type Key = { readonly name: string } | Chain | 'each' | 'computed'
+
+export interface PartRead {
+  readonly keys: readonly Key[]
+  /** False if only the existence of the part matters, as in `has(…)`. */
+  readonly whole: boolean
+  /** True if the expression fails without this part. */
+  readonly sure: boolean
+}
+
+interface Place {
+  /** What the variables of the loops around a node stand for. Undefined if that is computed. */
+  readonly bound: ReadonlyMap<string, Chain | undefined>
+  readonly sure: boolean
+}
+
+/** The parts of the variable `root` that an expression reads. */
+export function partsRead(ast: ASTNode, root: string): readonly PartRead[] {
+  const reads: PartRead[] = []
+
+  /** `beyond` is set if only the existence of the node, or of keys in it, matters. */
+  function visit(node: ASTNode, place: Place, beyond?: readonly Key[]): void {
+    const chain = chainOf(node, place)
+    if (chain === undefined) return visitInside(node, place)
+    if (chain.root === root && !place.bound.has(variableOf(node)))
+      reads.push({ keys: [...chain.keys, ...(beyond ?? [])], whole: beyond === undefined, sure: place.sure })
+    for (const index of indexesOf(node)) visit(index, place)
+  }
+
+  function visitInside(node: ASTNode, place: Place): void {
+    const maybe = { ...place, sure: false }
+    const [first, ...others] = childrenOf(node)
+    if (first === undefined) return
+    const called = node.op === 'call' || node.op === 'rcall' ? node.args[0] : ''
+    const variable = loopVariable(node)
+    if (variable !== undefined) {
+      // A loop over a map sees its keys, and one over a list its whole items.
+      visit(first, place, ['each'])
+      const list = chainOf(first, place)
+      const bound = new Map(place.bound).set(variable, list && { ...list, keys: [...list.keys, 'each'] })
+      const sure = place.sure && others.length === 2 && (called === 'map' || called === 'filter')
+      for (const body of others.slice(1)) visit(body, { bound, sure })
+    } else if (called === 'has') visit(first, maybe, [])
+    else if (called === 'size' && others.length === 0) visit(first, place, ['each'])
+    else if (node.op === 'in') {
+      visit(first, place)
+      visit(node.args[1], maybe, [keyOf(first, place)])
+    } else {
+      // CEL ignores an error on one side of `&&` and `||` if the other side decides.
+      const isLazy = node.op === '&&' || node.op === '||'
+      visit(first, isLazy ? maybe : place)
+      for (const other of others) visit(other, isLazy || node.op === '?:' ? maybe : place)
+    }
+  }
+
+  visit(ast, { bound: new Map(), sure: true })
+  return reads
+}
+
+function chainOf(node: ASTNode, place: Place): Chain | undefined {
+  if (node.op === 'id')
+    return place.bound.has(node.args) ? place.bound.get(node.args) : { root: node.args, keys: [] }
+  if (node.op !== '.' && node.op !== '[]') return undefined
+  const left = chainOf(node.args[0], place)
+  const key = node.op === '.' ? { name: node.args[1] } : keyOf(node.args[1], place)
+  return left && { ...left, keys: [...left.keys, key] }
+}
+
+function keyOf(node: ASTNode, place: Place): Key {
+  if (node.op === 'value' && typeof node.args === 'string') return { name: node.args }
+  return chainOf(node, place) ?? 'computed'
+}
+
+function variableOf(chain: ASTNode): string {
+  if (chain.op === '.' || chain.op === '[]') return variableOf(chain.args[0])
+  return chain.op === 'id' ? chain.args : ''
+}
+
+function indexesOf(chain: ASTNode): readonly ASTNode[] {
+  if (chain.op === '[]') return [...indexesOf(chain.args[0]), chain.args[1]]
+  return chain.op === '.' ? indexesOf(chain.args[0]) : []
+}
+
+/** For each level, the names that may be read there. Undefined if it may be any. */
+export type PartPath = readonly (readonly string[] | undefined)[]
+
+/** The names that keys have in a scope. Only one level gets several, which keeps the number of paths small. */
+export function pathOf(keys: readonly Key[], scope: Values): PartPath {
+  const path = keys.map((key) => namesOf(key, scope))
+  const several = path.findIndex((names) => names !== undefined && names.length > 1)
+  return path.map((names, level) =>
+    level > several && names !== undefined && names.length > 1 ? undefined : names,
+  )
+}
+
+function namesOf(key: Key, scope: Values): readonly string[] | undefined {
+  if (typeof key === 'string') return undefined
+  if ('name' in key) return [key.name]
+  const values = valuesOf(key, scope)?.filter((value) => value !== null)
+  return values?.every((value) => typeof value === 'string') === true ? values : undefined
+}
+
+/** The values that a chain may have. Undefined if the scope does not tell. */
+function valuesOf({ root, keys }: Chain, scope: Values): readonly Json[] | undefined {
+  let values: readonly (Json | undefined)[] = [own(scope, root)]
+  for (const key of keys) {
+    const names = namesOf(key, scope)
+    if (key === 'each') values = values.flatMap(itemsOf)
+    else if (names === undefined || (names.length > 1 && values.length > 1)) return undefined
+    else
+      values = values.flatMap((value) =>
+        names.map((name) => (isJsonMap(value) ? own(value, name) : undefined)),
+      )
+  }
+  return values.every((value) => value !== undefined) ? values : undefined
+}
+
+function itemsOf(value: Json | undefined): readonly (Json | undefined)[] {
+  if (value !== undefined && isJsonList(value)) return value
+  return isJsonMap(value) ? Object.keys(value) : [undefined]
+}

@@ -1,0 +1,174 @@
+import { evaluate, readsBy, readsByTemplate, render } from '../expression/expression.ts'
+import { checkInputs } from '../program/inputs.ts'
+import type { CallStep, Expression, ForEachStep, Json, Program, Step, Template } from '../program/program.ts'
+import { cached } from '../util/cached.ts'
+import { isJsonList, isJsonMap, isRecord, own, type Values } from '../util/json.ts'
+import type { InventoryFacts } from './inventory-facts.ts'
+
+/** Goes through a program before it runs, to the places at which it reads the inventory. */
+
+/** What is known about a place before the first step. */
+export interface Foreseen {
+  /** The known variables, once for each time that the run may come here. `inputs` may lack some. */
+  readonly scopes: readonly Values[]
+  /** True if the run comes here unless it fails earlier. */
+  readonly sure: boolean
+}
+
+export interface InventoryReaders {
+  readonly expression: (expression: Expression, foreseen: Foreseen) => void
+  /** An input of type `hosts` in a call. `given` is undefined if it is not known yet. */
+  readonly hosts: (step: CallStep, input: string, given: Json | undefined, sure: boolean) => void
+}
+
+interface Walk {
+  readonly facts: InventoryFacts
+  readonly readers: InventoryReaders
+  /** True after a step that may end the runbook early. */
+  mayHaveEnded: boolean
+}
+
+interface Here extends Foreseen {
+  /** True inside a loop whose variable is named `inventory`. */
+  readonly hidden: boolean
+}
+
+/** Beyond this, the variable of a loop counts as unknown. */
+const maxScopes = 20_000
+
+export function foreseeReads(
+  program: Program,
+  inputs: Values,
+  facts: InventoryFacts,
+  readers: InventoryReaders,
+): void {
+  const walk: Walk = { facts, readers, mayHaveEnded: false }
+  const here = { scopes: [{ inputs, inventory: facts }], sure: true, hidden: false }
+  const { steps, inputs: _specs, ...others } = program
+  visitSteps(walk, steps, here)
+  visitFields(walk, others, { ...here, sure: false })
+}
+
+function visitSteps(walk: Walk, steps: readonly Step[] | undefined, here: Here): void {
+  for (const step of steps ?? []) {
+    if (isConcerned(step)) visitStep(walk, step, { ...here, sure: here.sure && !walk.mayHaveEnded })
+    walk.mayHaveEnded ||= objectsIn(step).some(({ kind }) => kind === 'end')
+  }
+}
+
+function visitStep(walk: Walk, step: Step, outer: Here): void {
+  const { if: condition, undo, rescue, always, name, noReturn, ...others } = step
+  const isNeeded = rescue === undefined && step.onFailure !== 'continue' && !step.skippable
+  const here = { ...outer, sure: outer.sure && isNeeded && condition === undefined }
+  const maybe = { ...outer, sure: false }
+  visitFields(walk, condition, { ...outer, sure: outer.sure && isNeeded })
+  visitFields(walk, [name, noReturn], maybe)
+  if (step.kind === 'call') visitCall(walk, step, here)
+  else {
+    visitFields(walk, evaluatedFirst(step), here)
+    visitFields(walk, { ...others, steps: undefined }, maybe)
+    if ('steps' in step) visitSteps(walk, step.steps, step.kind === 'forEach' ? insideLoop(step, here) : here)
+  }
+  for (const steps of [undo, rescue, always]) visitSteps(walk, steps, maybe)
+}
+
+/** What a step evaluates whenever it runs. */
+function evaluatedFirst(step: Step): unknown {
+  if (step.kind === 'forEach') return step.forEach
+  if (step.kind === 'set') return step.set
+  return 'with' in step ? step.with : undefined
+}
+
+function visitFields({ readers }: Walk, fields: unknown, here: Here): void {
+  if (here.hidden) return
+  for (const expression of objectsIn(fields).filter(readsInventory)) readers.expression(expression, here)
+}
+
+function insideLoop(step: ForEachStep, here: Here): Here {
+  const { forEach, as } = step
+  const lists = here.scopes.map((scope) => known(readsBy(forEach), scope, () => evaluate(forEach, scope)))
+  // Only the loop inside a batch reads its variable, so all batches can count as one.
+  const items = lists.map((list) =>
+    list !== undefined && isJsonList(list) ? ('batch' in step ? [list] : list) : undefined,
+  )
+  const isKnown = items.reduce((sum, list) => sum + (list?.length ?? Infinity), 0) <= maxScopes
+  const scopes = here.scopes.flatMap(({ [as]: _outer, ...scope }, index) =>
+    isKnown ? (items[index] ?? []).map((item) => ({ ...scope, [as]: item })) : [scope],
+  )
+  return {
+    scopes,
+    sure: here.sure && isKnown && !('until' in step),
+    hidden: here.hidden || as === 'inventory',
+  }
+}
+
+function visitCall(walk: Walk, step: CallStep, here: Here): void {
+  const { steps, inputs: _specs, with: given, if: _if, name: _name, noReturn: _noReturn, ...others } = step
+  visitFields(walk, given, here)
+  const distinct = new Map(
+    here.scopes.map((scope) => {
+      const values = Object.keys(step.inputs).map(
+        (input) => [input, givenValue(own(given, input), scope)] as const,
+      )
+      return [JSON.stringify(values.filter(([, value]) => value !== undefined)), values]
+    }),
+  )
+  const scopes = [...distinct.values()].map((values) => {
+    const inputs = values.flatMap(([input, value]) => {
+      if (step.inputs[input]?.type === 'hosts') walk.readers.hosts(step, input, value, here.sure)
+      const checked = value === undefined ? undefined : checkCallInput(step, input, value, walk.facts)
+      return checked?.ok === true ? Object.entries(checked.value) : []
+    })
+    return { inputs: Object.fromEntries(inputs), inventory: walk.facts }
+  })
+  const inside = { scopes, sure: here.sure, hidden: false }
+  visitSteps(walk, steps, inside)
+  const ofCallee = { ...others, undo: undefined, rescue: undefined, always: undefined }
+  visitFields(walk, ofCallee, { ...inside, sure: false })
+}
+
+/** Checks one input of a call as the run will. */
+export function checkCallInput({ inputs }: CallStep, input: string, value: Json, facts: InventoryFacts) {
+  const spec = own(inputs, input)
+  return checkInputs(spec === undefined ? {} : { [input]: spec }, { [input]: value }, undefined, facts)
+}
+
+const givenValue = (template: Template | undefined, scope: Values): Json | undefined =>
+  template === undefined ? null : known(readsByTemplate(template), scope, () => render(template, scope))
+
+/** The value of an expression, if all that it reads is known and it has one. */
+function known(reads: readonly string[], scope: Values, valueOf: () => Json): Json | undefined {
+  const isKnown = reads.every((read) => {
+    const [root = '', name] = read.split('.')
+    const value = own(scope, root)
+    return name === undefined ? value !== undefined : isJsonMap(value) && Object.hasOwn(value, name)
+  })
+  try {
+    return isKnown ? valueOf() : undefined
+  } catch {
+    return undefined
+  }
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** The objects in a part of a program, without the values that users wrote. */
+function objectsIn(part: unknown): readonly Fields[] {
+  if (Array.isArray(part)) return part.flatMap(objectsIn)
+  return isRecord(part) ? objectsInRecord(part) : []
+}
+
+const objectsInRecord = cached((part: Fields): readonly Fields[] =>
+  part['kind'] === 'literal' ? [] : [part, ...Object.values(part).flatMap(objectsIn)],
+)
+
+const readsInventory = (fields: Fields): fields is Fields & Expression =>
+  Array.isArray(fields['roots']) && fields['roots'].includes('inventory')
+
+/** True if a part of a program may read the inventory, or select hosts in a call. */
+export const isConcerned = (part: Program | Step): boolean =>
+  objectsIn(part).some(
+    (fields) =>
+      readsInventory(fields) ||
+      (fields['kind'] === 'call' && objectsIn(fields['inputs']).some(({ type }) => type === 'hosts')),
+  )
