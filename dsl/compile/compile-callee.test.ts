@@ -77,7 +77,7 @@ const stop = "  - id: s\n    call: stopper\n    with: { cluster: '${{ inputs.clu
 
 test.each<[string, string, readonly string[]]>([
   ['an unknown runbook', '  - call: stoper', ['UNKNOWN_RUNBOOK book.yaml 9:11']],
-  ['an input that is missing', '  - call: looker', ['MISSING book.yaml 9:5']],
+  ['an input that is missing', '  - call: stopper', ['MISSING book.yaml 9:5']],
   [
     'a second input that is missing',
     '  - call: stopper\n    with: { cluster: a }',
@@ -167,15 +167,6 @@ test('the message shows a circle of calls', () => {
   expect(result.ok ? [] : result.problems.map(({ message }) => message)).toContain(
     'A runbook cannot call itself: ping → pong → ping.',
   )
-})
-
-test('a runbook that changes something through a call needs a cluster', () => {
-  const text = book(stop.replace('${{ inputs.cluster }}', 'a') + ' }').replace(
-    'cluster: ${{ inputs.cluster }}\n',
-    '',
-  )
-  const result = compile(text, library)
-  expect(result.ok ? [] : result.problems.map(({ code }) => code)).toEqual(['NO_CLUSTER'])
 })
 
 test('the steps of a called runbook become part of the program, with the key of the call as prefix', () => {

@@ -166,8 +166,8 @@ test.each([
     ['DUPLICATE_ID 15:13'],
   ],
   ['an unknown action', '  - uses: etcd.inspct\n    with: { cluster: a }', ['UNKNOWN_ACTION 9:11']],
-  ['an input that is missing, without "with"', '  - uses: etcd.inspect', ['MISSING 9:5']],
-  ['an input that is missing', '  - uses: etcd.inspect\n    with: {}', ['MISSING 10:5']],
+  ['an input that is missing, without "with"', '  - uses: service.stop', ['MISSING 9:5']],
+  ['an input that is missing', '  - uses: service.stop\n    with: {}', ['MISSING 10:5']],
   ['an unknown input', '  - uses: etcd.inspect\n    with: { cluster: a, lvl: 1 }', ['UNKNOWN_INPUT 10:25']],
   ['a literal of the wrong type', '  - uses: etcd.inspect\n    with: { cluster: 3 }', ['WRONG_TYPE 10:22']],
   [
@@ -434,11 +434,6 @@ test.each([
   ['an invalid name', runbook(inspect).replace('some-book', 'Some_Book'), ['WRONG_VALUE 2:7']],
   ['no steps', runbook(' []'), ['WRONG_VALUE 9:2']],
   ['steps that are a map', runbook(' a: 1'), ['WRONG_TYPE 9:2']],
-  [
-    'a step with an effect and no cluster',
-    runbook('  - uses: service.stop\n    with: { cluster: a, host: b }').replace(/^cluster.*$/m, ''),
-    ['NO_CLUSTER 2:1'],
-  ],
   [
     'a cluster that is not a string',
     runbook(inspect).replace('inputs.cluster }}', 'inputs.soak }}'),

@@ -54,8 +54,8 @@ test.each([
     ['WRONG_VALUE 9:18'],
   ],
   [
-    'maxParallel that is an expression',
-    "  - forEach: '[1]'\n    maxParallel: '${{ 2 }}'\n    steps: [{ wait: 1s }]",
+    'maxParallel that is a text',
+    "  - forEach: '[1]'\n    maxParallel: two\n    steps: [{ wait: 1s }]",
     ['WRONG_TYPE 9:18'],
   ],
   [

@@ -41,11 +41,6 @@ test.each<[name: string, steps: string, problem: object]>([
     { message: 'Expressions are not allowed here.', hint: expect.stringContaining('env') },
   ],
   [
-    'a disruption without its cluster',
-    '  - { uses: host.run.disrupt, with: { host: h1, run: [reboot] } }',
-    { message: '"cluster" is missing.' },
-  ],
-  [
     'a gate with a command that changes something',
     '  - { gate: host.run.change, with: { host: h1, run: [reboot] }, until: "true" }',
     { code: 'GATE_EFFECT' },

@@ -54,3 +54,23 @@ test.each([
   )
   await expect(polled).rejects.toThrow(`Last seen: ${seen}`)
 })
+
+const long = `gate.name != "${'a && ('.repeat(20)}"`
+
+test.each([
+  [`${long} && (gate.well || gate.name == "") && !gate.well`, '(gate.well || gate.name == "")'],
+  [`${long} && gate.well || gate.well`, `${long} && gate.well || gate.well`],
+])('a long condition is quoted by the part that is false', async (source, quoted) => {
+  const polled = poll(
+    { until: { ...until, source }, scope: {}, everyMs: 2, stableMs: 0, timeoutMs: 1 },
+    {
+      look: async () => ({ well: false, name: 'a' }),
+      now: () => 0,
+      pause: async () => undefined,
+      passing: (error): error is Error => error instanceof Error,
+      onProgress: () => undefined,
+      closed: (message) => new Error(message),
+    },
+  )
+  await expect(polled).rejects.toThrow(`"${quoted}" did not become true`)
+})

@@ -60,7 +60,7 @@ const EARLY_MS = 10
 type LookResult =
   | { readonly held: true; readonly output: Json }
   /** `failed`: the call or the expression failed. */
-  | { readonly held: false; readonly why: string; readonly failed?: true }
+  | { readonly held: false; readonly why: string; readonly failed?: true; readonly output?: Json }
 
 async function lookOnce(
   gate: PollCondition,
@@ -71,7 +71,7 @@ async function lookOnce(
     const output = await look(leftMs)
     return holds(gate.until, { ...gate.scope, gate: output })
       ? { held: true, output }
-      : { held: false, why: described(output) }
+      : { held: false, why: described(output), output }
   } catch (error) {
     if (error instanceof ExpressionError || passing(error))
       return { held: false, why: error.message, failed: true }
@@ -79,11 +79,32 @@ async function lookOnce(
   }
 }
 
-function whyClosed({ until, timeoutMs, stableMs }: PollCondition, seen: LookResult): string {
+function whyClosed({ until, scope, timeoutMs, stableMs }: PollCondition, seen: LookResult): string {
   const limit = `within ${timeoutMs / 1000} s`
   if (seen.held)
     return `"${until.source}" was true at the last check, but was not stable for ${stableMs / 1000} s ${limit}.`
-  return `"${until.source}" did not become true ${limit}. Last seen: ${seen.why}`
+  const isLong = until.source.length > longestQuoted && seen.output !== undefined
+  const unmet = isLong ? firstFalse(until, { ...scope, gate: seen.output }) : until.source
+  return `"${unmet}" did not become true ${limit}. Last seen: ${seen.why}`
+}
+
+const longestQuoted = 120
+
+/** The first of the conditions, joined by `&&`, that is false. All of it, if it is not made like that. */
+function firstFalse(condition: Expression, scope: PollCondition['scope']): string {
+  const parts = ['']
+  let depth = 0
+  for (const [token] of condition.source.matchAll(/"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|&&|\|\||[^]/g)) {
+    depth += Number('([{'.includes(token)) - Number(')]}'.includes(token))
+    if (depth === 0 && (token === '||' || token === '?')) return condition.source
+    if (depth === 0 && token === '&&') parts.push('')
+    else parts.push(`${parts.pop()}${token}`)
+  }
+  try {
+    return parts.find((source) => !holds({ ...condition, source }, scope))?.trim() ?? condition.source
+  } catch {
+    return condition.source
+  }
 }
 
 /** The problems that an output lists, else the output as JSON. */

@@ -22,10 +22,9 @@ test('the inputs depend on the action, and accept expressions', () => {
   expect(allOf).toContainEqual({
     if: { type: 'object', properties: { uses: { pattern: '^dir\\.copy$' } }, required: ['uses'] },
     // oxlint-disable-next-line unicorn/no-thenable -- a keyword of JSON Schema
-    then: { properties: { with: { $ref: '#/definitions/with.dir.copy' } }, required: ['with'] },
+    then: { properties: { with: { $ref: '#/definitions/with.dir.copy' } } },
   })
   expect(recordOf(definitions['with.dir.copy'])).toMatchObject({
-    required: ['from', 'to'],
     additionalProperties: false,
     properties: {
       limit: {
@@ -53,6 +52,7 @@ test('the schema of inventories contains all sections', () => {
     'inventory',
     'defaults',
     'hosts',
+    'groups',
     'clusters',
   ])
 })

@@ -1,0 +1,127 @@
+import { describe, expect, test } from '@jest/globals'
+import { catalogue } from '../../activities/catalogue.ts'
+import { everyStep } from '../program/every-step.ts'
+import { render } from '../expression/expression.ts'
+import { mapValues } from '../util/json.ts'
+import { printProblems } from '../yaml/print.ts'
+import { compileRunbook } from './compile.ts'
+
+const head =
+  'runbook: 1\nname: a-book\ntitle: t\ninputs:\n  cluster: { type: cluster }\n  way: { type: enum, values: [up, down] }\n'
+const part = `part: 1
+name: a.stop
+inputs: { cluster: { type: cluster }, host: { type: host } }
+steps:
+  - { id: stop, uses: service.stop, with: { host: '\${{ inputs.host }}' } }
+  - { id: look, uses: etcd.inspect, onFailure: pause }
+outputs: \${{ steps.look }}
+`
+const library = new Map([['a.stop', { file: 'a.stop.yaml', text: part }]])
+const compile = (rest: string) => compileRunbook({ file: 'a.yaml', text: head + rest, catalogue, library })
+
+function program(rest: string) {
+  const result = compile(rest)
+  if (!result.ok) throw new Error(printProblems(result.problems, new Map([['a.yaml', head + rest]])))
+  return result.value
+}
+
+const values = { inputs: { cluster: 'demo' } }
+const calls = (rest: string) =>
+  everyStep(program(rest).steps).flatMap((step) =>
+    step.kind === 'uses' ? [[step.key, mapValues(step.with, (one) => render(one, values))]] : [],
+  )
+
+describe('inputs that a step leaves out', () => {
+  test('come from the nearest "with", and the cluster from the runbook', () => {
+    const steps = `with: { host: top }
+steps:
+  - { id: a, uses: service.enable, undo: service.disable }
+  - { phase: Next, with: { host: phase } }
+  - { id: b, uses: service.enable }
+  - { id: c, with: { host: group }, steps: [{ id: d, uses: service.enable }] }
+  - { id: e, uses: service.enable, with: { host: own, cluster: other }, undo: service.disable }
+`
+    expect(calls(steps)).toEqual([
+      ['a', { cluster: 'demo', host: 'top' }],
+      ['a/undo/uses-1', { cluster: 'demo', host: 'top' }],
+      ['b', { cluster: 'demo', host: 'phase' }],
+      ['c/d', { cluster: 'demo', host: 'group' }],
+      ['e', { cluster: 'other', host: 'own' }],
+      ['e/undo/uses-1', { cluster: 'other', host: 'own' }],
+    ])
+  })
+
+  test('stay out if they are optional, also in an undo', () => {
+    const steps =
+      'steps:\n  - { id: a, uses: firewall.ports, with: { also: [10.0.0.1] }, undo: firewall.ports }'
+    expect(calls(steps)[1]).toEqual(['a/undo/uses-1', { cluster: 'demo' }])
+  })
+})
+
+test('a runbook locks its only cluster if it changes something', () => {
+  expect(program('steps: [{ uses: etcd.backup }]').cluster).toMatchObject({
+    expression: { source: 'inputs.cluster' },
+  })
+  expect(program('steps: [{ uses: etcd.inspect }]').cluster).toBeUndefined()
+})
+
+test('the steps of a part take the "onFailure" of its call, unless they have their own', () => {
+  const { steps } = program(`steps:
+  - { id: a, call: a.stop, with: { host: h1 }, onFailure: rollback }
+  - { id: b, call: a.stop, with: { host: h2 } }
+  - { if: steps.b.healthy, end: well }`)
+  expect(
+    everyStep(steps).flatMap(({ kind, key, onFailure }) => (kind === 'uses' ? [`${key} ${onFailure}`] : [])),
+  ).toEqual(['a/stop rollback', 'a/look pause', 'b/stop pause', 'b/look pause'])
+})
+
+const wait = '[{ wait: 1s }]'
+
+test.each<[string, string, RegExp]>([
+  [
+    'a value that no step takes',
+    `with: { maxLag: 1 }\nsteps: [{ uses: etcd.inspect }]`,
+    /No step here needs the input "maxLag"/,
+  ],
+  [
+    'a loop variable in a step outside the loop',
+    `with: { host: '\${{ h + "" }}' }\nsteps: [{ forEach: '["a"]', as: h, steps: [{ uses: service.start }] }, { uses: service.stop }]`,
+    /"h"/,
+  ],
+  [
+    'a change in the checks',
+    `checks: [{ steps: [{ uses: etcd.backup }] }]\nsteps: ${wait}`,
+    /"checks" only read/,
+  ],
+  [
+    'a part that changes, in the checks',
+    `checks: [{ call: a.stop, with: { host: a } }]\nsteps: ${wait}`,
+    /only read/,
+  ],
+  ['"else" on an action outside the checks', 'steps: [{ uses: etcd.inspect, else: no }]', /Only in "checks"/],
+  ['a phase in a group', 'steps: [{ steps: [{ phase: A }] }]', /only in the list of "steps" at the top/],
+  ['a phase without steps', 'steps: [{ wait: 1s }, { phase: A }]', /No step follows/],
+  ['a phase with steps in it', `steps: [{ phase: A, steps: ${wait} }]`, /its steps follow it/],
+  [
+    'a case that never comes',
+    `steps: [{ switch: inputs.way, cases: { upp: ${wait} } }]`,
+    /never "upp".*Did you mean "up"/s,
+  ],
+  ['an end in an undo', 'steps: [{ uses: etcd.backup, undo: [{ end: no }] }]', /"end" cannot stand/],
+  ['an end in a branch', 'steps: [{ parallel: [{ end: no }, { wait: 1s }] }]', /"end" cannot stand/],
+  [
+    'a disruption in a batch',
+    `steps: [{ forEach: '["a"]', batch: 2, steps: [{ uses: service.stop, with: { host: a } }] }]`,
+    /two members/,
+  ],
+  [
+    'batch with maxParallel',
+    `steps: [{ forEach: '[1]', batch: 2, maxParallel: 2, steps: ${wait} }]`,
+    /either/,
+  ],
+  ['a loop without a bound', `steps: [{ repeat: 101, until: true, steps: ${wait} }]`, /100/],
+])('%s gets one message', (_, rest, message) => {
+  const result = compile(rest)
+  const problems = result.ok ? [] : result.problems
+  expect(problems.map((one) => `${one.message} ${one.hint}`)).toEqual([expect.stringMatching(message)])
+})
