@@ -1,17 +1,10 @@
 /**
  * True if a name in a test matches a step, given by its path in a run or its key in the program. A name is the step's
  * id (`stop`), if needed with the enclosing steps (`members/stop`) and the iteration (`members[etcd-1]/stop`).
- * Calls without an id may be left out.
  */
 export function matchesStep(name: string, path: string): boolean {
   const wanted = segments(name)
-  const all = segments(path)
-  const named = all.filter((segment, index) => index === all.length - 1 || !/^call-\d+$/.test(segment))
-  return endsWith(all, wanted) || endsWith(named, wanted)
-}
-
-function endsWith(path: readonly string[], wanted: readonly string[]): boolean {
-  const own = path.slice(-wanted.length)
+  const own = segments(path).slice(-wanted.length)
   return own.length === wanted.length && wanted.every((part, index) => matchesPart(part, own[index] ?? ''))
 }
 

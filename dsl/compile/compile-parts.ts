@@ -4,6 +4,7 @@ import { compileCluster, compileLock } from './compile-lock.ts'
 import { compileSections } from './compile-sections.ts'
 import { collectIds } from './compile-steps.ts'
 import { checkAllTaken, withGiven } from './given-inputs.ts'
+import { withPartsInPlace } from './part-keys.ts'
 import { readsByTemplate } from '../expression/expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { type BlockContext, type Compiler, type TypeScope, type ScopeContext } from './compiler.ts'
@@ -59,7 +60,17 @@ export function compileParts(
   const effect = worstEffect(compiler)
   const cluster = compileLock(compiler, root, actsOn, effect)
   checkAllTaken(compiler)
-  return source && { source, inputs, cluster, effect, steps, outputs, isPart: isPart(root) }
+  return (
+    source && {
+      source,
+      inputs,
+      cluster,
+      effect,
+      steps: withPartsInPlace(steps, new Set(compiler.ids.keys())),
+      outputs,
+      isPart: isPart(root),
+    }
+  )
 }
 
 function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {

@@ -25,7 +25,7 @@ function program(rest: string) {
   return result.value
 }
 
-const values = { inputs: { cluster: 'demo' } }
+const values = { inputs: { cluster: 'demo', host: 'h' } }
 const calls = (rest: string) =>
   everyStep(program(rest).steps).flatMap((step) =>
     step.kind === 'uses' ? [[step.key, mapValues(step.with, (one) => render(one, values))]] : [],
@@ -72,7 +72,15 @@ test('the steps of a part take the "onFailure" of its call, unless they have the
   - { if: steps.b.healthy, end: well }`)
   expect(
     everyStep(steps).flatMap(({ kind, key, onFailure }) => (kind === 'uses' ? [`${key} ${onFailure}`] : [])),
-  ).toEqual(['a/stop rollback', 'a/look pause', 'b/stop pause', 'b/look pause'])
+  ).toEqual(['stop rollback', 'look pause', 'b/stop pause', 'b/look pause'])
+})
+
+test('the steps of a part keep their own keys where these are free', () => {
+  const keys = (steps: string) =>
+    calls(`steps: ${steps}`.replaceAll('CALL', 'call: a.stop, with: { host: h }')).map(([key]) => key)
+  expect(keys('[{ id: all, steps: [{ id: look, CALL }] }]')).toEqual(['all/stop', 'all/look'])
+  expect(keys('[{ CALL }, { id: stop, wait: 1s }]')).toEqual(['call-1/stop', 'look'])
+  expect(keys('[{ CALL, always: [{ wait: 1s }] }]')).toEqual(['call-1/stop', 'call-1/look'])
 })
 
 const wait = '[{ wait: 1s }]'

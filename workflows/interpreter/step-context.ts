@@ -11,8 +11,8 @@ export interface StepContext {
   readonly path: string
   /** The key of this step in the program. The keys of the steps in it begin with it. */
   readonly key: string
-  /** Set in a phase: the step or call around it, in which the paths of its steps begin. */
-  readonly aroundPhase?: Pick<StepContext, 'path' | 'key'> | undefined
+  /** Set in a phase and in a part: the step around it. The paths of the steps inside may begin there. */
+  readonly outer?: Origin | undefined
   readonly scope: Scope
   /** The `quorum` of the innermost runbook around the step. */
   readonly quorum: Quorum
@@ -32,10 +32,23 @@ export const rootContext = (scope: Scope, quorum: Quorum): StepContext => ({
   calls: [],
 })
 
+type Origin = Pick<StepContext, 'path' | 'key' | 'outer'>
+
+/** The nearest step whose key is the start of this one. */
+const originOf = (key: string, around: Origin): Origin =>
+  around.outer === undefined || key.startsWith(`${around.key}/`) ? around : originOf(key, around.outer)
+
 export function contextOf<Context extends StepContext>(step: Step, parent: Context): Context {
-  const { path, key } = parent.aroundPhase ?? parent
-  const aroundPhase = step.kind === 'steps' && step.phase ? { path, key } : undefined
-  return { ...parent, path: join(path, below(key, step.key)), key: step.key, aroundPhase }
+  const { path, key } = originOf(step.key, parent)
+  const isInPlace = 'phase' in step || 'part' in step
+  return {
+    ...parent,
+    path: join(path, below(key, step.key)),
+    key: step.key,
+    outer: isInPlace ? { path: parent.path, key: parent.key, outer: parent.outer } : undefined,
+    // A part is no runbook of its own: it does not start again as a whole.
+    ...(parent.outer && { calls: parent.calls.filter((call) => call !== parent.path) }),
+  }
 }
 
 /**

@@ -1,0 +1,52 @@
+import { everyStep } from '../program/every-step.ts'
+import type { CallStep, Step } from '../program/program.ts'
+
+/**
+ * Gives the steps of parts the keys that they would have if they stood in place of their calls: `members/stop` instead
+ * of `members/call-2/stop`. So paths stay when steps move into a part. A step stays below the call if it has no id, if
+ * its id is in use, or if the call has `undo`, `rescue` or `always`, which find their steps by path.
+ */
+export function withPartsInPlace(steps: readonly Step[], ids: ReadonlySet<string>): readonly Step[] {
+  const taken = new Set<string>()
+  const place = (step: Step): Step => {
+    const isPlain = step.undo === undefined && step.rescue === undefined && step.always === undefined
+    if (step.kind === 'call' && step.part && isPlain) return inPlace(step, ids, taken)
+    const inner = withInner(step, place)
+    return step.kind === 'call' ? { ...step, ...aroundOf(inner) } : inner
+  }
+  return steps.map(place)
+}
+
+function inPlace(call: CallStep, ids: ReadonlySet<string>, taken: Set<string>): Step {
+  const prefix = call.key.slice(0, call.key.lastIndexOf('/') + 1)
+  const inside = (key: string) => key.slice(call.key.length + 1)
+  const nameOf = (key: string) => inside(key).split('/')[0] ?? ''
+  // Keys that the compiler makes up have a dash.
+  const isFree = (name: string) => !name.includes('-') && (name === call.id || !ids.has(name))
+  const names = everyStep(call.steps).map(({ key }) => nameOf(key))
+  const moved = new Set(names.filter((name) => isFree(name) && !taken.has(prefix + name)))
+  for (const name of moved) taken.add(prefix + name)
+  const key = call.id !== undefined && moved.has(call.id) ? `${call.key}-part` : call.key
+  const move = (step: Step): Step => ({
+    ...withInner(step, move),
+    key: `${moved.has(nameOf(step.key)) ? prefix : `${key}/`}${inside(step.key)}`,
+  })
+  return { ...call, key, steps: call.steps.map(move) }
+}
+
+function withInner(step: Step, change: (step: Step) => Step): Step {
+  const { undo, rescue, always } = step
+  return {
+    ...step,
+    ...('steps' in step && { steps: step.steps.map(change) }),
+    ...aroundOf({ undo: undo?.map(change), rescue: rescue?.map(change), always: always?.map(change) }),
+  }
+}
+
+type Around = { readonly [Key in 'undo' | 'rescue' | 'always']?: readonly Step[] | undefined }
+
+const aroundOf = ({ undo, rescue, always }: Around) => ({
+  ...(undo && { undo }),
+  ...(rescue && { rescue }),
+  ...(always && { always }),
+})
