@@ -99,7 +99,9 @@ function isAssignable({ type: wanted, required }: InputSpec, type: Type): boolea
   if (wanted === 'integer') return type.kind === 'int'
   if (wanted === 'map') return type.kind === 'map' || type.kind === 'object'
   if (wanted === 'boolean') return type.kind === 'bool'
-  if (wanted === 'list') return type.kind === 'list' && (type.of.kind === 'string' || type.of.kind === 'dyn')
+  const isTexts = type.kind === 'list' && (type.of.kind === 'string' || type.of.kind === 'dyn')
+  if (wanted === 'list') return isTexts
+  if (wanted === 'hosts') return isTexts || type.kind === 'string'
   const isAmount = wanted === 'duration' || wanted === 'bytes'
   return type.kind === 'string' || (isAmount && type.kind === 'int')
 }

@@ -2,6 +2,7 @@ import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import type { Effect, Template } from '../program/program.ts'
+import { readsByTemplate } from '../expression/expression.ts'
 import { typeText } from '../expression/types.ts'
 import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
@@ -14,6 +15,16 @@ export function compileCluster(
   const node = childOf(root, 'cluster') ?? onlyClusterInput(root, inputs)
   if (node === undefined) return undefined
   const compiled = compileTemplate(context, node)
+  if (readsByTemplate(compiled.template).includes('inventory')) {
+    const message =
+      '"cluster" cannot read the inventory: permissions and locks are decided by the inputs alone.'
+    complain(context.compiler, node.range, {
+      code: 'UNKNOWN_NAME',
+      message,
+      hint: 'Add an input of type cluster.',
+    })
+    return { ...compiled, broken: true }
+  }
   if (compiled.type.kind === 'string' || compiled.type.kind === 'dyn') return compiled
   const message = `"cluster" must be the name of a cluster, not ${typeText(compiled.type)}.`
   complain(context.compiler, node.range, { code: 'EXPRESSION_TYPE', message })

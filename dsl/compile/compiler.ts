@@ -2,6 +2,7 @@ import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
 import { cached } from '../util/cached.ts'
 import { noTypes, typedEnvironment, type TypedEnvironment } from '../expression/cel-types.ts'
 import type { CheckedExpression } from '../expression/check-expression.ts'
+import { inventoryType } from '../inventory/inventory-facts.ts'
 import { durationText } from '../util/duration.ts'
 import type { Problem } from '../yaml/problem.ts'
 import type { Effect, OnFailure, PinnedAction, Place, Quorum, Step, Template } from '../program/program.ts'
@@ -127,8 +128,9 @@ export interface Callee {
   readonly type: Type
 }
 
-const runType = objectType('run', { id: text, runbook: text, startedAt: text })
+const runType = objectType('run', { id: text, runbook: text, startedAt: text, by: text })
 
+/** The names that a loop variable cannot have. One named `inventory` hides the inventory. */
 export const rootNames: readonly string[] = ['inputs', 'vars', 'steps', 'run', 'gate', 'failure', 'outcome']
 
 /** The types of all variables that an expression can read in a scope. */
@@ -138,6 +140,7 @@ export function variablesOf({ inputs, vars, steps, locals }: TypeScope): Readonl
     vars: objectType('vars', vars),
     steps: objectType('steps', steps),
     run: runType,
+    inventory: inventoryType,
     ...locals,
   }
 }

@@ -1,5 +1,7 @@
+import { dyn, objectType, text, type Type } from '../expression/types.ts'
+import type { SelectableHosts } from '../program/select-hosts.ts'
 import { cached } from '../util/cached.ts'
-import { mapValues, type Values } from '../util/json.ts'
+import { mapValues, recordOf, type Values } from '../util/json.ts'
 import type { Cluster, Host, Inventory } from './inventory.ts'
 
 /** What runbooks and own actions may know about hosts and clusters. It has no logins, keys or passwords. */
@@ -28,4 +30,25 @@ export const inventoryFacts = cached(({ hosts, groups = {}, clusters }: Inventor
   hosts: mapValues(hosts, hostFacts),
   groups,
   clusters: mapValues(clusters, clusterFacts),
+}))
+
+const texts: Type = { kind: 'map', of: text }
+const values: Type = { kind: 'map', of: dyn }
+
+/** The type of `InventoryFacts` in expressions. */
+export const inventoryType = objectType('inventory', {
+  hosts: { kind: 'map', of: objectType('inventory.host', { address: text, labels: texts, vars: values }) },
+  groups: { kind: 'map', of: { kind: 'list', of: text } },
+  clusters: {
+    kind: 'map',
+    of: objectType('inventory.cluster', { members: texts, labels: texts, vars: values }),
+  },
+})
+
+/** The hosts and groups in what a run has kept of the inventory. */
+export const selectableIn = cached(({ hosts, groups }: Values): SelectableHosts => ({
+  hosts: mapValues(recordOf(hosts), (host) => ({
+    labels: mapValues(recordOf(recordOf(host)['labels']), String),
+  })),
+  groups: mapValues(recordOf(groups), (names) => (Array.isArray(names) ? names.map(String) : [])),
 }))

@@ -30,7 +30,8 @@ function valueSchema({ type, values }: InputSpec): JsonSchema {
   if (type === 'integer' || type === 'boolean') return { type }
   if (type === 'duration' || type === 'bytes') return { type: ['string', 'integer'] }
   if (type === 'map') return { type: ['object', 'string'] }
-  if (type === 'list') return { anyOf: [{ type: 'array', items: { type: 'string' } }, { type: 'string' }] }
+  if (type === 'list' || type === 'hosts')
+    return { anyOf: [{ type: 'array', items: { type: 'string' } }, { type: 'string' }] }
   return type === 'enum' ? { enum: values ?? [] } : { type: 'string' }
 }
 

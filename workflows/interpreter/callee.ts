@@ -1,15 +1,28 @@
 import { render } from '../../dsl/expression/expression.ts'
-import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
+import { selectableIn } from '../../dsl/inventory/inventory-facts.ts'
+import type { InputSpecs } from '../../dsl/program/input-names.ts'
+import { type CheckedInputs, checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { CallStep, Json, Template } from '../../dsl/program/program.ts'
 import { StepFailure } from './failure.ts'
+import type { Scope } from './scope.ts'
 import type { StepContext } from './step-context.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { mapValues, type Values } from '../../dsl/util/json.ts'
 
 /** The context for the steps of a called runbook before it starts, with the inputs that are known by then. */
 export function foreseenCallee(step: CallStep, context: StepContext): StepContext {
-  return calleeContext(step, context, renderAll(step.with, context).values)
+  const { values } = renderAll(step.with, context)
+  const hosts = Object.entries(step.inputs).flatMap(([name, spec]) => {
+    if (spec.type !== 'hosts' || !Object.hasOwn(values, name)) return []
+    const checked = checkCallInputs({ [name]: spec }, { [name]: values[name] ?? null }, context.scope)
+    return checked.ok ? Object.entries(checked.value) : []
+  })
+  return calleeContext(step, context, { ...values, ...Object.fromEntries(hosts) })
 }
+
+/** Checks the inputs of a call. Hosts are selected in the inventory as it was at the start of the run. */
+export const checkCallInputs = (specs: InputSpecs, values: Values, { inventory }: Scope): CheckedInputs =>
+  checkInputs(specs, values, undefined, inventory && selectableIn(inventory))
 
 /**
  * The context for the steps of a called runbook that starts now. Throws `StepFailure` if its inputs are invalid, or
@@ -18,7 +31,7 @@ export function foreseenCallee(step: CallStep, context: StepContext): StepContex
 export function enteredCallee(step: CallStep, context: StepContext, locked: string | undefined): StepContext {
   const { values, problem } = renderAll(step.with, context)
   if (problem !== undefined) throw new StepFailure('failed', problem)
-  const checked = checkInputs(step.inputs, values)
+  const checked = checkCallInputs(step.inputs, values, context.scope)
   if (!checked.ok) {
     const problems = inputProblemsText(checked.problems).replaceAll('\n', ' ')
     throw new StepFailure(

@@ -4,8 +4,10 @@ import type { Values } from '../../dsl/util/json.ts'
 /** The values that are known before the first step. */
 export interface InitialValues {
   readonly inputs: Values
-  /** `run.id`, `run.runbook` and `run.startedAt`, as strings. */
+  /** `run.id`, `run.runbook`, `run.startedAt` and `run.by`, as strings. */
   readonly run: Values
+  /** The parts of the inventory that the program may read. */
+  readonly inventory?: Values
 }
 
 /**
@@ -61,6 +63,11 @@ export class Scope {
   /** Adds the outputs of a branch that began with a copy of this scope. */
   addOutputsOf(branch: Scope): void {
     this.#outputs = { ...this.#outputs, ...branch.#outputs }
+  }
+
+  /** The inventory, even where a loop variable hides it. */
+  get inventory(): Values | undefined {
+    return this.#initial.inventory
   }
 
   setOutput(id: string, output: Json): void {

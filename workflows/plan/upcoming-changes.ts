@@ -3,6 +3,7 @@ import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step, Template } from '../../dsl/program/program.ts'
 import type { PlanPorts } from '../contract/plan.ts'
 import type { PreflightRequest, UpcomingChange } from '../contract/preflight.ts'
+import { initialValues } from '../interpreter/initial-values.ts'
 import { Planner } from './planner.ts'
 
 /**
@@ -10,13 +11,14 @@ import { Planner } from './planner.ts'
  * and performs only the reads that the changes depend on.
  */
 export async function findUpcomingChanges(
-  { run, program, inputs, startedAt, ended }: PreflightRequest,
+  request: PreflightRequest,
   read: PlanPorts['read'],
 ): Promise<readonly UpcomingChange[]> {
+  const { run, program, startedAt, ended } = request
   const used = namesUsedBy(program)
   const planner = new Planner({
     program,
-    given: { inputs, run: { id: run.id, runbook: run.runbook, startedAt } },
+    given: initialValues(request, run, startedAt),
     ports: { read, preview: async () => ({ changes: [], complete: false }), report: () => undefined },
     ...(run.cluster !== undefined && { locked: run.cluster }),
     preflight: {
