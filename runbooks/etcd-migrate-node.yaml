@@ -85,7 +85,9 @@ steps:
           from: ${{ vars.old.host }}
         undo: etcd.config.restore
   - call: etcd.start-copy
-  - call: etcd.healthy-again
+  - id: joined
+    name: ${{ inputs.member }} joins from ${{ inputs.to }}
+    call: etcd.healthy-again
     with:
       id: ${{ vars.old.id }}
       clusterId: ${{ steps.before.clusterId }}

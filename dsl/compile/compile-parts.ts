@@ -77,7 +77,9 @@ function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {
   const shaped = isPart(root)
     ? checkShape(compiler.source, root, partSchema, 'a part')
     : checkShape(compiler.source, root, runbookSchema, 'a runbook')
-  if (shaped.ok) return { title: shaped.value.name, quorum: compiler.quorum, ...shaped.value }
+  // A part goes by the first sentence of its description.
+  const [title] = stringIn(root, 'description')?.split(/\.(?:\s|$)/) ?? []
+  if (shaped.ok) return { title: title || shaped.value.name, quorum: compiler.quorum, ...shaped.value }
   compiler.problems.push(...shaped.problems)
   return undefined
 }

@@ -106,7 +106,9 @@ describe('a plan changes nothing, and', () => {
     expect(stepOf(made, /new peer address/).preview?.changes).toEqual([
       expect.objectContaining({ kind: 'call', call: 'Cluster.MemberUpdate' }),
     ])
-    expect(made.noReturn).toEqual([expect.objectContaining({ step: 'joined' })])
+    expect(made.noReturn).toEqual([
+      expect.objectContaining({ step: 'joined' }),
+    ])
     expect(text).toContain('~ etcd-2 host h2 → h4')
     expect(text.split('\n').filter((line) => line.length > 110)).toEqual([])
   })
@@ -170,7 +172,7 @@ describe('a plan changes nothing, and', () => {
     if (process.env['SHOW_PLANS'] !== undefined) process.stderr.write(`\n${currentDetails}\n`)
     const lines = currentDetails.split('\n')
     expect(lines).toContain('It could run now.')
-    expect(lines).toContain('- ▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
+    expect(lines).toContain('  - ▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
     // Commands would bury the steps. The result has them.
     expect(currentDetails).not.toContain('sh -c')
     expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')

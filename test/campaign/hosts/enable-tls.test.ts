@@ -73,7 +73,7 @@ async function enableAfterRollback(): Promise<void> {
   const [first = '', second = ''] = await restartOrder(world)
   const before = await configurations()
   const run = await enable()
-  await begun(run, `trustMembers[${first}]/trustNow`)
+  await begun(run, `trustMembers[${first}]/now`)
   const wrong = 'cat /etc/etcd/pki/peer.key.quorate-new-* >"$(ls /etc/etcd/pki/server.key.quorate-new-*)"'
   const host = world.lab.members[second] ?? ''
   expect(await world.lab.run(host, ['sh', '-c', wrong])).toMatchObject({ code: 0 })
@@ -97,7 +97,7 @@ function configurations(): Promise<unknown> {
 async function enableAfterRetry(): Promise<void> {
   const [, second = '', third = ''] = await restartOrder(world)
   const run = await enable()
-  await begun(run, `peersMembers[${second}]/peersWell`)
+  await begun(run, `peersMembers[${second}]/now`)
   const host = world.lab.members[third] ?? ''
   await world.lab.kill(host)
   const { failure, offers } = await waitingOf(run)

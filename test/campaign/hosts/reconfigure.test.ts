@@ -186,7 +186,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
     const { lost } = await whileWriting(world, async (writer) => {
       const [, second = '', third = ''] = await restartOrder(world)
       const run = await change({ settings: ['quota-backend-bytes=4294967296'] })
-      await begun(run, `members[${second}]/well`)
+      await begun(run, `members[${second}]/now`)
       await world.lab.kill(hostOf(third))
       const { failure, offers } = await waitingOf(run)
       expect(failure.message).toMatch(new RegExp(`${third} does not answer`))
