@@ -4,11 +4,9 @@ inputs: { cluster: demo, host: host-4 }
 given:
   backup.list:
     newest: { host: host-2, path: /backups/b1, state: sound }
-    backups:
-      [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
+    backups: [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
   snapshot.distribute: { paths: { host-4: /var/tmp/b1 } }
-  backup.drill:
-    { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
+  backup.drill: { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
 
 tests:
   - name: the backup is restored, and its copy removed

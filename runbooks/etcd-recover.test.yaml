@@ -71,8 +71,7 @@ tests:
 
   - name: the members were started and do not serve
     given:
-      etcd.inspect:
-        { leader: '', members: [{ name: etcd-1, healthy: false }, { name: etcd-2, healthy: false }] }
+      etcd.inspect: { leader: '', members: [{ name: etcd-1, healthy: false }, { name: etcd-2, healthy: false }] }
     decide: [approve: consent]
     expect:
       end: waiting
@@ -95,8 +94,7 @@ tests:
     decide: [approve]
     expect:
       waits: [{ at: consent, message: '/Way: survivor.*off: host-3/' }]
-      includes:
-        [recover.plan: { survivor: host-1 }, survivor.try, etcd.restore: { acknowledgeUnreachable: [host-3] }]
+      includes: [recover.plan: { survivor: host-1 }, survivor.try, etcd.restore: { acknowledgeUnreachable: [host-3] }]
       notices: [has lost its quorum, '(way: survivor) ended: done']
       outputs: { way: survivor, lost: what was never written on host-1 }
 

@@ -4,17 +4,12 @@ name: etcd-recover
 title: Recover a cluster that has lost its quorum
 situation: The quorum is lost
 description: |
-  Start with this runbook when the quorum is lost. The run examines the remaining members, data directories,
-  logs and backups. It shows what each way to recover would lose, recommends one, and asks for approval. If
-  enough members still have their data, it starts them again. Otherwise it uses etcd-restore-survivor or
-  etcd-restore-snapshot.
-
+  Start with this runbook when the quorum is lost. The run examines the remaining members, data directories, logs and
+  backups. It shows what each way to recover would lose, recommends one, and asks for approval. If enough members still
+  have their data, it starts them again. Otherwise it uses etcd-restore-survivor or etcd-restore-snapshot.
 quorum: lost
-
 inputs:
-  cluster:
-    type: cluster
-    description: The cluster to recover
+  cluster: { type: cluster, description: The cluster to recover }
   way:
     type: enum
     values: [recommended, start, survivor, snapshot]
@@ -23,78 +18,60 @@ inputs:
   acknowledgeUnreachable:
     type: list
     default: []
-    description: Hosts that cannot be reached. By naming them, you confirm that etcd never starts there again with its old data
-  stable:
-    type: duration
-    default: 10s
-    description: How long the recovered members must stay healthy
+    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
+  stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
+with:
+  host: ${{ host }}
 
-cluster: ${{ inputs.cluster }}
-
-steps:
+checks:
   - id: survey
-    uses: recover.survey
-    with: { cluster: '${{ inputs.cluster }}' }
-    onFailure: fail
-
-  - name: the quorum is lost
-    onFailure: fail
-    assert:
-      - that: steps.survey.lost || steps.survey.verdict == "no"
-        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
-      - that: steps.survey.lost
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
-
+    call: etcd.quorum-lost
   - name: tell people that the quorum is lost
     notify:
-      message: '${{ inputs.cluster }} has lost its quorum and takes no writes. ${{ steps.survey.summary }}'
-
-  - name: no other problem must be fixed first
-    if: inputs.way == "recommended"
-    onFailure: fail
-    assert:
-      - that: steps.survey.mendFirst == ""
-        else: '${{ steps.survey.mendFirst }}'
-
+      message: ${{ inputs.cluster }} has lost its quorum and takes no writes. ${{ steps.survey.summary }}
   - set:
       way: '${{ inputs.way == "recommended" ? steps.survey.recommend : inputs.way }}'
       # A repair does not change what etcd's log says, so whoever chooses the start gets it.
       able: >-
-        ${{ inputs.way != "start" ? steps.survey.startable : steps.survey.hosts.filter(h, h.member != "" && h.readable &&
-        h.clusterId == steps.survey.clusterId).map(h, h.host) }}
-
+        ${{ inputs.way != "start" ? steps.survey.startable :
+        steps.survey.hosts.map(h, h.member != "" && h.readable && h.clusterId == steps.survey.clusterId, h.host) }}
   - name: the chosen way is possible
-    onFailure: fail
     assert:
+      - that: inputs.way != "recommended" || steps.survey.mendFirst == ""
+        else: ${{ steps.survey.mendFirst }}
       - that: vars.way != "none"
-        else: "${{ inputs.cluster }} cannot be recovered, because no usable data or backup was found: ${{ steps.survey.because }} ${{ steps.survey.unknown.join(' ') }} If you have a snapshot elsewhere, name it in etcd-restore-snapshot."
+        else: >-
+          ${{ inputs.cluster }} cannot be recovered, because no usable data or backup was found:
+          ${{ steps.survey.because }} ${{ steps.survey.unknown.join(' ') }} If you have a snapshot elsewhere, name it in
+          etcd-restore-snapshot.
       - that: vars.way != "start" || vars.able.size() > 0
-        else: 'No stopped member has data that etcd can start with. Use way=survivor or way=snapshot. ${{ steps.survey.because }}'
+        else: >-
+          No stopped member has data that etcd can start with. Use way=survivor or way=snapshot.
+          ${{ steps.survey.because }}
       - that: vars.way != "snapshot" || steps.survey.snapshot.possible
-        else: '${{ steps.survey.snapshot.loses }}'
+        else: ${{ steps.survey.snapshot.loses }}
       - that: vars.way != "survivor" || steps.survey.hosts.exists(h, h.member != "" && h.data == "there")
-        else: '${{ steps.survey.survivor.loses }}'
-
+        else: ${{ steps.survey.survivor.loses }}
   - id: plan
     name: every member can be restored
     if: vars.way != "start"
     uses: recover.plan
     with:
-      cluster: '${{ inputs.cluster }}'
-      acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       snapshotHost: '${{ vars.way == "snapshot" ? steps.survey.snapshot.host : "" }}'
       snapshotPath: '${{ vars.way == "snapshot" ? steps.survey.snapshot.path : "" }}'
       survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
-    onFailure: fail
 
+steps:
   - id: consent
     name: 'recover (way: ${{ vars.way }})'
     approve:
-      message: |
+      message: >
         ${{ steps.survey.summary }}
 
-        **Way: ${{ vars.way }}.** Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
 
+        **Way: ${{ vars.way }}.** Hosts that you confirm are off:
+        ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
   - name: recover ${{ inputs.cluster }}
     steps:
       - id: again
@@ -106,58 +83,48 @@ steps:
             maxParallel: 10
             steps:
               - uses: service.enable
-                with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
           - name: start etcd on ${{ vars.able.join(', ') }} (if it fails, abort and run etcd-recover with way=survivor)
             uses: service.startTogether
             with:
-              cluster: '${{ inputs.cluster }}'
-              hosts: '${{ vars.able }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+              hosts: ${{ vars.able }}
+              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
           - name: the quorum is back
             gate: etcd.inspect
-            with: { cluster: '${{ inputs.cluster }}', hash: false }
+            with: { hash: false }
             until: gate.leader != "" && gate.margin >= 0
             stable: ${{ inputs.stable }}
             every: 500ms
-            timeout: 5m
-            else: 'The members started, but the cluster still has no quorum. Abort, and run etcd-recover with way=survivor.'
-
+            else: >-
+              The members started, but the cluster still has no quorum. Abort, and run etcd-recover with way=survivor.
       - id: fromSurvivor
         if: vars.way == "survivor"
-        steps:
-          - call: etcd-restore-survivor
-            with:
-              cluster: '${{ inputs.cluster }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
-              approved: true
-              stable: '${{ inputs.stable }}'
-
+        call: etcd-restore-survivor
+        with:
+          acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+          approved: true
+          stable: ${{ inputs.stable }}
       - id: fromSnapshot
         if: vars.way == "snapshot"
-        steps:
-          - call: etcd-restore-snapshot
-            with:
-              cluster: '${{ inputs.cluster }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
-              approved: true
-              stable: '${{ inputs.stable }}'
+        call: etcd-restore-snapshot
+        with:
+          acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+          approved: true
+          stable: ${{ inputs.stable }}
     always:
       - name: tell people how it ended
         notify:
           message: 'The recovery of ${{ inputs.cluster }} (way: ${{ vars.way }}) ended: ${{ outcome }}.'
-
   - id: after
-    name: look at every member once more
     uses: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
 
 outputs:
-  way: '${{ vars.way }}'
-  because: '${{ steps.survey.because }}'
-  lost: '${{ vars.way == "start" ? "" : vars.way == "survivor" ? steps.survey.survivor.loses : steps.survey.snapshot.loses }}'
-  knownRevision: '${{ steps.survey.knownRevision }}'
-  clusterIdBefore: '${{ steps.survey.clusterId }}'
-  clusterId: '${{ steps.after.clusterId }}'
-  revision: '${{ steps.after.revision }}'
-  margin: '${{ steps.after.margin }}'
-  problems: '${{ steps.after.problems }}'
+  way: ${{ vars.way }}
+  because: ${{ steps.survey.because }}
+  lost: >-
+    ${{ vars.way == "start" ? "" : vars.way == "survivor" ? steps.survey.survivor.loses : steps.survey.snapshot.loses }}
+  knownRevision: ${{ steps.survey.knownRevision }}
+  clusterIdBefore: ${{ steps.survey.clusterId }}
+  clusterId: ${{ steps.after.clusterId }}
+  revision: ${{ steps.after.revision }}
+  margin: ${{ steps.after.margin }}
+  problems: ${{ steps.after.problems }}

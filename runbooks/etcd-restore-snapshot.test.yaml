@@ -52,8 +52,7 @@ tests:
         - service.stop: { host: host-1 }
         - service.disable: { host: host-1 }
         - dir.setAside: { host: host-1 }
-        - etcd.restore:
-            { member: etcd-3, host: host-4, path: /tmp/s4, bumpBy: 1000000000, owner: 'etcd:etcd' }
+        - etcd.restore: { member: etcd-3, host: host-4, path: /tmp/s4, bumpBy: 1000000000, owner: 'etcd:etcd' }
         - etcd.config.write: { host: host-4, from: host-1, token: fresh, settings: { force-new-cluster: '' } }
         - service.enable: { host: host-4 }
         - service.startTogether: { hosts: [host-1, host-2, host-4] }
@@ -79,7 +78,7 @@ tests:
     expect:
       end: rolledBack
       waits:
-        - at: consent/approve-1
+        - at: consent
           message: '/NOTHING NEEDS TO BE LOST.*20 revisions, up to 120. b0 is broken.*etcd-3 on host-4.*off: host-3/'
       changes: [snapshot.distribute, snapshot.discard]
 
@@ -174,8 +173,7 @@ tests:
 
   - name: missing keys stop the run, and there is no way back
     given: { etcd.keys.count: { keys: 39 } }
-    expect:
-      { end: waiting, message: 'has 40 keys, but the restored cluster has 39', never: [etcd.probe.write] }
+    expect: { end: waiting, message: 'has 40 keys, but the restored cluster has 39', never: [etcd.probe.write] }
 
   - name: the alarm NOSPACE of a snapshot is cleared before the first write
     given: { etcd.inspect: { alarms: [NOSPACE on etcd-1] } }
@@ -184,8 +182,7 @@ tests:
       outputs: { alarm: '' }
 
   - name: an alarm that stays is reported, and the run goes on
-    given:
-      { etcd.inspect: { alarms: [NOSPACE on etcd-1] }, etcd.alarm.disarm: { refused: It is still full. } }
+    given: { etcd.inspect: { alarms: [NOSPACE on etcd-1] }, etcd.alarm.disarm: { refused: It is still full. } }
     expect: { notices: ['/takes no writes.*It is still full/'], never: [etcd.probe.write] }
 
   - name: a backup that fails afterwards is reported, and the run goes on

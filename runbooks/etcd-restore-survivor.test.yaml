@@ -23,16 +23,7 @@ given:
     byHost:
       host-1: { member: etcd-1, memberId: a1, data: there, term: 2, index: 150, commit: 150, revision: 100 }
       host-2:
-        {
-          member: etcd-2,
-          memberId: a1,
-          data: there,
-          term: 2,
-          index: 140,
-          commit: 137,
-          revision: 70,
-          readable: true,
-        }
+        { member: etcd-2, memberId: a1, data: there, term: 2, index: 140, commit: 137, revision: 70, readable: true }
   recover.plan:
     seats:
       - { member: etcd-1, former: etcd-1, host: host-1, model: host-1, moved: false }
@@ -79,8 +70,7 @@ tests:
       includes:
         - dir.setAside: { host: host-2 }
         - survivor.force: { host: host-1, acknowledgeUnreachable: [host-3] }
-        - etcd.config.write:
-            { initialCluster: 'etcd-1=http://host-1:2380', settings: { force-new-cluster: '' } }
+        - etcd.config.write: { initialCluster: 'etcd-1=http://host-1:2380', settings: { force-new-cluster: '' } }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
         - inventory.remove: { member: etcd-2, keepHost: true }
@@ -94,8 +84,7 @@ tests:
 
   - name: backups that fail afterwards are reported, and the run goes on
     inputs: { identity: same }
-    given:
-      { etcd.inspect: [{ members: [{}] }, { members: [{}] }, {}], etcd.backup: { fails: host-9 is down. } }
+    given: { etcd.inspect: [{ members: [{}] }, { members: [{}] }, {}], etcd.backup: { fails: host-9 is down. } }
     expect: { notices: [host-9 is down., host-9 is down.] }
 
   - name: a named host is used although its log is shorter and a backup is newer
@@ -109,7 +98,7 @@ tests:
     expect:
       end: rolledBack
       waits:
-        - at: consent/approve-1
+        - at: consent
           message: '/etcd-2 on host-2.*10 entries of another log.*The last 3 entries.*left for etcd-3.*off: host-3/'
       includes:
         - service.enable: { host: host-2 }
@@ -152,8 +141,7 @@ tests:
 
   - name: data that is older than a backup is not used
     given: { recover.survey: { newestBackup: { clusterId: c1a5, revision: 101 } } }
-    expect:
-      { end: waiting, message: The newest sound backup is at revision 101, never: [snapshot.distribute] }
+    expect: { end: waiting, message: The newest sound backup is at revision 101, never: [snapshot.distribute] }
 
   - name: a refusal to force the data is rolled back
     inputs: { identity: same }

@@ -4,190 +4,165 @@ name: etcd-restore-survivor
 title: Make a new cluster from the data of a surviving member
 situation: The quorum is lost
 description: |
-  Use this for a cluster that has lost its quorum for good while a member still has its data. That data is
-  usually newer than any backup. The run stops every member that it can reach and keeps it from starting. It
-  chooses the data with the most advanced log and tests a copy of it with a throw-away etcd on loopback. Then
-  it shows what would be lost and asks for approval. By default (`identity: new`), it takes a snapshot of the
-  copy and restores all members from it as a new cluster. No old member can join that cluster, its revision
-  never goes backwards, and the survivor's own data stays unchanged. With `identity: same`, the survivor's own
-  data becomes a cluster of one member with the same IDs. The run then adds the other members again, one
-  learner at a time.
-
+  Use this for a cluster that has lost its quorum for good while a member still has its data. That data is usually newer
+  than any backup. The run stops every member that it can reach and keeps it from starting. It chooses the data with the
+  most advanced log and tests a copy of it with a throw-away etcd on loopback. Then it shows what would be lost and asks
+  for approval. By default (`identity: new`), it takes a snapshot of the copy and restores all members from it as a new
+  cluster. No old member can join that cluster, its revision never goes backwards, and the survivor's own data stays
+  unchanged. With `identity: same`, the survivor's own data becomes a cluster of one member with the same IDs. The run
+  then adds the other members again, one learner at a time.
 quorum: lost
-
 inputs:
-  cluster:
-    type: cluster
-    description: The cluster to recover
-  host:
-    type: string
-    default: ''
-    description: 'The host with the data to use. Default: the host with the most advanced log'
+  cluster: { type: cluster, description: The cluster to recover }
+  host: { type: string, default: '', description: 'The host with the data to use. Default: the most advanced log' }
   identity:
     type: enum
     values: [new, same]
     default: new
-    description: new restores all members at once with a new cluster ID. same keeps the ID, starts with one member and adds the others
+    description: new restores all members at once with a new cluster ID. same keeps the ID, and adds them one by one
   acknowledgeUnreachable:
     type: list
     default: []
-    description: Hosts that cannot be reached. By naming them, you confirm that etcd never starts there again with its old data
+    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
   bump:
     type: integer
     default: 1000000000
     min: 0
     description: 'For a new identity: the least number to raise the revision by. 0 keeps the revision'
-  approved:
-    type: boolean
-    default: false
-    description: The loss of data was already approved, such as in etcd-recover
-  stable:
-    type: duration
-    default: 10s
-    description: How long the members must stay healthy
+  approved: { type: boolean, default: false, description: 'The loss of data was approved, such as in etcd-recover' }
+  stable: { type: duration, default: 10s, description: How long the members must stay healthy }
+with:
+  host: ${{ vars.host }}
+  member: ${{ vars.member }}
 
-cluster: ${{ inputs.cluster }}
-
-steps:
-  # A problem found here ends the run, because nothing was changed yet.
+checks:
   - id: survey
-    uses: recover.survey
-    with: { cluster: '${{ inputs.cluster }}' }
-    onFailure: fail
-
-  - name: the quorum is lost, and there is data
-    onFailure: fail
+    call: etcd.quorum-lost
+  - name: there is data
     assert:
-      - that: steps.survey.lost || steps.survey.verdict == "no"
-        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
-      - that: steps.survey.lost
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: steps.survey.hosts.exists(h, h.data == "there")
-        else: 'No reachable host has data of ${{ inputs.cluster }}. Use etcd-restore-snapshot.'
-      - that: inputs.host == "" || inputs.host in steps.survey.byHost && steps.survey.byHost[inputs.host].member != "" && steps.survey.byHost[inputs.host].data == "there"
-        else: '${{ inputs.host }} has no data of a member of ${{ inputs.cluster }}.'
-
+        else: No reachable host has data of ${{ inputs.cluster }}. Use etcd-restore-snapshot.
+      - that: >-
+          inputs.host == "" || inputs.host in steps.survey.byHost && steps.survey.byHost[inputs.host].member != "" &&
+          steps.survey.byHost[inputs.host].data == "there"
+        else: ${{ inputs.host }} has no data of a member of ${{ inputs.cluster }}.
   - id: plan
     uses: recover.plan
     with:
-      cluster: '${{ inputs.cluster }}'
-      acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       survivor: '${{ inputs.host == "" ? steps.survey.survivor.host : inputs.host }}'
-    onFailure: fail
 
-  # No old member may run while a new cluster is made from its data. A running one could crash or join the new
-  # cluster.
+steps:
+  - phase: Fence every member
+    with:
+      host: ${{ old.host }}
+  # No old member may run while a new cluster is made from its data. A running one could crash or join the new cluster.
   - id: fence
-    name: fence every member
     forEach: steps.survey.hosts.filter(h, h.reachable && (h.member != "" || h.data == "there"))
     as: old
     steps:
       - id: stop
-        name: '${{ old.host }}: stop etcd'
         uses: service.stop
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ old.host }}' }
         undo:
-          - name: '${{ old.host }}: start etcd again'
-            if: old.service == "running"
+          - if: old.service == "running"
             uses: service.start
             with:
-              cluster: '${{ inputs.cluster }}'
-              host: '${{ old.host }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       - id: disable
-        name: '${{ old.host }}: prevent it from starting'
         uses: service.disable
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ old.host }}' }
-        undo:
-          - uses: service.enable
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ old.host }}' }
+        undo: service.enable
 
-  # A stopped etcd releases its files, so the run can now read every database and log.
-  - id: left
+  - phase: Choose the data, and try it on a copy
+  - id: left # A stopped etcd releases its files, so the run can now read every database and log.
     name: see what is left, now that nothing runs
     uses: recover.survey
-    with: { cluster: '${{ inputs.cluster }}', verify: 1, compare: true }
-
+    with: { verify: 1, compare: true }
   - name: there is data that can be used
     onFailure: rollback
     assert:
       - that: inputs.host != "" || steps.left.survivor.possible
         else: 'No data directory can be used: ${{ steps.left.survivor.loses }}'
       - that: inputs.host == "" || steps.left.byHost[inputs.host].readable
-        else: "The data on ${{ inputs.host }} cannot be used: ${{ inputs.host == '' ? '' : steps.left.byHost[inputs.host].why }}"
-
-  - name: choose the data
-    set:
+        else: 'The data on ${{ inputs.host }} cannot be used: ${{ steps.left.byHost[inputs.host].why }}'
+  - set:
       host: '${{ inputs.host == "" ? steps.left.survivor.host : inputs.host }}'
-
-  - name: note the owner of the data
-    set:
-      member: '${{ steps.left.byHost[vars.host].member }}'
-      behind: '${{ steps.left.knownIndex - steps.left.byHost[vars.host].index }}'
-      unsure: '${{ steps.left.byHost[vars.host].commit > 0 && steps.left.byHost[vars.host].index > steps.left.byHost[vars.host].commit ? steps.left.byHost[vars.host].index - steps.left.byHost[vars.host].commit : 0 }}'
-      unseen: '${{ steps.left.hosts.filter(h, h.member != "" && h.data == "unknown").map(h, h.host) }}'
-
+      data: '${{ steps.left.byHost[inputs.host == "" ? steps.left.survivor.host : inputs.host] }}'
+  - set:
+      member: ${{ vars.data.member }}
+      known: ${{ steps.left.whyIndexUnknown == "" }}
+      behind: ${{ steps.left.knownIndex - vars.data.index }}
+      unsure: '${{ vars.data.commit > 0 ? [vars.data.index - vars.data.commit, 0].max() : 0 }}'
   - id: loss
-    name: say what will be lost
     set:
-      known: '${{ steps.left.whyIndexUnknown == "" }}'
       lost: >-
-        ${{ (steps.left.whyIndexUnknown == "" ? "" : "an unknown number. " + steps.left.whyIndexUnknown + " Known to be
-        lost: ") + (vars.behind == 0 ? "none that another log shows." : string(vars.behind) + " entries of another log
-        (up to index " + string(steps.left.knownIndex) + ").") + (vars.unsure == 0 ? "" : " The last " +
-        string(vars.unsure) + " entries of its own log were not known to be committed when it stopped, so etcd drops
-        them.") }}
-
+        ${{ (vars.known ? "" : "an unknown number. " + steps.left.whyIndexUnknown + " Known to be lost: ") +
+        (vars.behind == 0 ? "none that another log shows." :
+        string(vars.behind) + " entries of another log (up to index " + string(steps.left.knownIndex) + ").") +
+        (vars.unsure == 0 ? "" : " The last " + string(vars.unsure) +
+        " entries of its own log were not known to be committed when it stopped, so etcd drops them.") }}
   # The run cannot tell which data is right, and the new cluster can use the data of only one member.
   - name: choose between data that differs
     if: inputs.host == "" && steps.left.differ != ""
     approve:
-      message: |
-        ${{ steps.left.differ }} The log of ${{ vars.member }} on ${{ vars.host }} is the longest, so the run would use its data and set the others' aside. To use another member's data, reject this, choose rollback and start again with `host`.
-
+      message: >
+        ${{ steps.left.differ }} The log of ${{ vars.member }} on ${{ vars.host }} is the longest, so the run would use
+        its data and set the others' aside. To use another member's data, reject this, choose rollback and start again
+        with `host`.
   - id: tried
     name: '${{ vars.host }}: try the data of ${{ vars.member }} on a copy'
     uses: survivor.try
-    with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.host }}' }
     timeout: 1h
-
   - name: the copy has the expected data, and no backup is newer
     assert:
-      - that: steps.tried.memberId == steps.left.byHost[vars.host].memberId && steps.tried.revision >= steps.left.byHost[vars.host].revision
-        else: 'The copy of the data on ${{ vars.host }} started with revision ${{ steps.tried.revision }} and member ID ${{ steps.tried.memberId }}, but the original has ${{ steps.left.byHost[vars.host].revision }} and ${{ steps.left.byHost[vars.host].memberId }}. Do not use it. Use etcd-restore-snapshot.'
-      - that: inputs.host != "" || steps.left.newestBackup.clusterId != steps.tried.clusterId || steps.left.newestBackup.revision <= steps.tried.revision
-        else: 'The newest sound backup is at revision ${{ steps.left.newestBackup.revision }}, but the data of ${{ vars.member }} only at ${{ steps.tried.revision }}. Restore the backup (etcd-restore-snapshot), or set host to use this data anyway.'
-
+      - that: steps.tried.memberId == vars.data.memberId && steps.tried.revision >= vars.data.revision
+        else: >-
+          The copy of the data on ${{ vars.host }} started with revision ${{ steps.tried.revision }} and member ID
+          ${{ steps.tried.memberId }}, but the original has ${{ vars.data.revision }} and ${{ vars.data.memberId }}. Do
+          not use it. Use etcd-restore-snapshot.
+      - that: >-
+          inputs.host != "" || steps.left.newestBackup.clusterId != steps.tried.clusterId ||
+          steps.left.newestBackup.revision <= steps.tried.revision
+        else: >-
+          The newest sound backup is at revision ${{ steps.left.newestBackup.revision }}, but the data of
+          ${{ vars.member }} only at ${{ steps.tried.revision }}. Restore the backup (etcd-restore-snapshot), or set
+          host to use this data anyway.
   - id: consent
+    name: accept the loss of newer writes
     if: '!inputs.approved'
-    steps:
-      - name: accept the loss of newer writes
-        approve:
-          message: |
-            **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision ${{ steps.tried.revision }}, ${{ steps.tried.keys }} keys, log up to index ${{ steps.left.byHost[vars.host].index }} of term ${{ steps.left.byHost[vars.host].term }}.
+    approve:
+      message: >
+        **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision
+        ${{ steps.tried.revision }}, ${{ steps.tried.keys }} keys, log up to index ${{ vars.data.index }} of term
+        ${{ vars.data.term }}.
 
-            ${{ steps.left.recommend == 'start' ? 'NOTHING NEEDS TO BE LOST. ' + steps.left.because + ' If you restore anyway:' : '' }}
 
-            **Writes that will be lost**: ${{ vars.lost }}
+        ${{ steps.left.recommend != 'start' ? '' :
+        'NOTHING NEEDS TO BE LOST. ' + steps.left.because + ' If you restore anyway:' }}
 
-            Identity: ${{ inputs.identity }}. The restored members will run on ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') }}${{ steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ') }}.
-            Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
 
+        **Writes that will be lost**: ${{ vars.lost }}
+
+
+        Identity: ${{ inputs.identity }}. The restored members will run on
+        ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') +
+        (steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ')) }}.
+
+        Hosts that you confirm are off:
+        ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+
+  - phase: Make a cluster of the data
   - id: renewed
     name: restore the copied data on all members, as a new cluster
     if: inputs.identity == "new"
-    steps:
-      - call: etcd-restore-snapshot
-        with:
-          cluster: '${{ inputs.cluster }}'
-          snapshotHost: '${{ vars.host }}'
-          snapshotPath: '${{ steps.tried.path }}'
-          acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
-          bump: '${{ inputs.bump }}'
-          keys: '${{ steps.tried.keys }}'
-          approved: true
-          stable: '${{ inputs.stable }}'
-
+    call: etcd-restore-snapshot
+    with:
+      snapshotHost: ${{ vars.host }}
+      snapshotPath: ${{ steps.tried.path }}
+      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+      bump: ${{ inputs.bump }}
+      keys: ${{ steps.tried.keys }}
+      approved: true
+      stable: ${{ inputs.stable }}
   - id: forced
     name: make the data a cluster of one, and grow it back
     if: inputs.identity == "same"
@@ -197,120 +172,93 @@ steps:
         as: old
         steps:
           - id: aside
-            name: '${{ old.host }}: set the old data aside'
             uses: dir.setAside
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ old.host }}' }
-            undo:
-              - uses: dir.restore
-                with: { cluster: '${{ inputs.cluster }}', host: '${{ old.host }}' }
-
+            with:
+              host: ${{ old.host }}
+            undo: dir.restore
       - id: force
         uses: survivor.force
         with:
-          cluster: '${{ inputs.cluster }}'
-          host: '${{ vars.host }}'
-          acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+          acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
         timeout: 1h
-        noReturn: 'The data of ${{ vars.member }} now forms a cluster of its own. A copy of the old data is kept beside it.'
-
+        noReturn: >-
+          The data of ${{ vars.member }} now forms a cluster of its own. A copy of the old data is kept beside it.
       - name: it has the same data as its copy
         assert:
           - that: steps.force.revision == steps.tried.revision && steps.force.keys == steps.tried.keys
-            else: '${{ vars.member }} started with revision ${{ steps.force.revision }} and ${{ steps.force.keys }} keys, but its copy had ${{ steps.tried.revision }} and ${{ steps.tried.keys }}. The old data is kept in ${{ steps.force.kept }}.'
-
-      # The configuration must not contain force-new-cluster, which would make a new cluster at every start.
-      - name: '${{ vars.host }}: write the configuration'
-        uses: etcd.config.write
+            else: >-
+              ${{ vars.member }} started with revision ${{ steps.force.revision }} and ${{ steps.force.keys }} keys, but
+              its copy had ${{ steps.tried.revision }} and ${{ steps.tried.keys }}. The old data is kept in
+              ${{ steps.force.kept }}.
+      - uses: etcd.config.write
         with:
-          cluster: '${{ inputs.cluster }}'
-          member: '${{ vars.member }}'
-          from: '${{ vars.host }}'
-          host: '${{ vars.host }}'
-          initialCluster: "${{ steps.force.peerUrls.map(url, vars.member + '=' + url).join(',') }}"
+          from: ${{ vars.host }}
+          initialCluster: ${{ steps.force.peerUrls.map(url, vars.member + '=' + url).join(',') }}
           state: existing
-          settings: { force-new-cluster: '' }
-      - name: '${{ vars.host }}: allow etcd to start'
-        uses: service.enable
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ vars.host }}' }
-      - name: '${{ vars.member }}: start etcd on ${{ vars.host }}'
-        uses: service.start
+          settings: { force-new-cluster: '' } # With this setting, etcd would make a new cluster at every start.
+      - uses: service.enable
+      - uses: service.start
         with:
-          cluster: '${{ inputs.cluster }}'
-          host: '${{ vars.host }}'
-          acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
-
+          acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       - id: alone
-        name: '${{ vars.member }} serves as a cluster of one'
+        name: ${{ vars.member }} serves as a cluster of one
         gate: etcd.inspect
-        with: { cluster: '${{ inputs.cluster }}', hash: false }
+        with: { hash: false }
         until: >-
           gate.voters == 1 && gate.leader == vars.member && gate.byName[vars.member].healthy &&
           gate.byName[vars.member].peerHost == vars.host && gate.revision >= steps.tried.revision
         stable: ${{ inputs.stable }}
         every: 200ms
-        timeout: 5m
-
       - id: gone
         forEach: steps.left.hosts.filter(h, h.member != "" && h.host != vars.host)
         as: other
         steps:
-          - name: 'inventory: ${{ other.member }} is gone'
-            uses: inventory.remove
+          - uses: inventory.remove
             with:
-              { cluster: '${{ inputs.cluster }}', member: '${{ other.member }}', keepHost: '${{ other.reachable }}' }
-
+              member: ${{ other.member }}
+              keepHost: ${{ other.reachable }}
       - uses: etcd.backup
-        with: { cluster: '${{ inputs.cluster }}' }
         rescue:
           - notify:
-              message: '${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run etcd-backup.'
-
-      # Each new member joins as a learner, because a second voter would block all writes until it has
-      # started.
-      - id: grow
+              message: >-
+                ${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run
+                etcd-backup.
+      - id: grow # Each member joins as a learner, because a second voter would block all writes until it has started.
         forEach: steps.plan.seats.filter(s, s.former != vars.member)
         as: seat
         steps:
           - call: etcd-add-member
             with:
-              cluster: '${{ inputs.cluster }}'
-              name: '${{ seat.member }}'
-              to: '${{ seat.host }}'
+              name: ${{ seat.member }}
+              to: ${{ seat.host }}
               backup: false
-              stable: '${{ inputs.stable }}'
-
+              stable: ${{ inputs.stable }}
       - uses: etcd.probe.write
-        with: { cluster: '${{ inputs.cluster }}' }
       - uses: etcd.backup
-        with: { cluster: '${{ inputs.cluster }}' }
         rescue:
           - notify:
-              message: '${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run etcd-backup.'
-      - name: update everything that depends on the membership
-        call: etcd-after-change
-        with: { cluster: '${{ inputs.cluster }}' }
-
+              message: >-
+                ${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run
+                etcd-backup.
+      - call: etcd-after-change
   - id: after
-    name: look at every member once more
     uses: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
 
 outputs:
-  survivor: '${{ vars.member }}'
-  host: '${{ vars.host }}'
-  identity: '${{ inputs.identity }}'
-  revisionOfSurvivor: '${{ steps.tried.revision }}'
-  keys: '${{ steps.tried.keys }}'
-  snapshot: '${{ steps.tried.path }}'
+  survivor: ${{ vars.member }}
+  host: ${{ vars.host }}
+  identity: ${{ inputs.identity }}
+  revisionOfSurvivor: ${{ steps.tried.revision }}
+  keys: ${{ steps.tried.keys }}
+  snapshot: ${{ steps.tried.path }}
   lost: '${{ vars.known && vars.behind == 0 && vars.unsure == 0 ? "" : "Later writes: " + vars.lost }}'
-  # -1 if nobody can know the number. `lost` has the reason.
-  entriesLost: '${{ vars.known ? vars.behind : -1 }}'
-  entriesDropped: '${{ vars.unsure }}'
-  notSeen: '${{ vars.unseen }}'
-  clusterIdBefore: '${{ steps.left.clusterId }}'
-  clusterId: '${{ steps.after.clusterId }}'
-  revision: '${{ steps.after.revision }}'
-  hash: '${{ steps.after.hash }}'
-  agree: '${{ steps.after.agree }}'
-  members: '${{ steps.after.members.map(m, m.name + " on " + m.host) }}'
-  left: '${{ steps.plan.left }}'
+  entriesLost: '${{ vars.known ? vars.behind : -1 }}' # -1 if nobody can know the number. `lost` has the reason.
+  entriesDropped: ${{ vars.unsure }}
+  notSeen: ${{ steps.left.hosts.map(h, h.member != "" && h.data == "unknown", h.host) }}
+  clusterIdBefore: ${{ steps.left.clusterId }}
+  clusterId: ${{ steps.after.clusterId }}
+  revision: ${{ steps.after.revision }}
+  hash: ${{ steps.after.hash }}
+  agree: ${{ steps.after.agree }}
+  members: ${{ steps.after.members.map(m, m.name + " on " + m.host) }}
+  left: ${{ steps.plan.left }}

@@ -29,16 +29,14 @@ tests:
   - name: a fence stays unless the person says so
     given:
       etcd.survey:
-        hosts:
-          [{ host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: true }]
+        hosts: [{ host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: true }]
     expect: { end: failed, message: 'liftFence: true', changes: [] }
 
   - name: and is lifted then
     inputs: { liftFence: true }
     given:
       etcd.survey:
-        hosts:
-          [{ host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: true }]
+        hosts: [{ host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: true }]
     expect:
       changes: [service.enable: { host: host-2 }, service.start: { host: host-2 }]
 

@@ -58,14 +58,7 @@ tests:
     expect:
       end: waiting
       changes: []
-      waits:
-        [
-          {
-            at: consent,
-            message: '/Way: snapshot.*control plane stops.* on host-1/',
-            offers: [approve, reject],
-          },
-        ]
+      waits: [{ at: consent, message: '/Way: snapshot.*control plane stops.* on host-1/', offers: [approve, reject] }]
 
   - name: says which members there will be, where, and the margin
     inputs: { acknowledgeUnreachable: [host-2, host-3] }

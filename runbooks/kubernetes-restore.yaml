@@ -4,152 +4,158 @@ name: kubernetes-restore
 title: Restore the control plane of Kubernetes
 situation: The control plane of Kubernetes is lost
 description: |
-  Use this when the etcd of a Kubernetes cluster has lost its quorum for good, and kubelets run the control
-  plane from manifests, as kubeadm sets it up. The run stops controllers, schedulers and API servers on all
-  hosts, so that none of them works with the former state. It restores etcd from a snapshot or from the data
-  of a survivor (etcd-restore-snapshot, etcd-restore-survivor), with a revision above all former ones. Then it
-  starts the API servers, waits until they are ready, starts the controllers, and restarts the kubelets. Pods
-  continue to run meanwhile. At the end it names the members, the objects that are lost, the deleted ones
-  that exist again, and the pods that run and that the restored cluster does not know. If an earlier run ended
-  after it had stopped the control plane, this one starts it again.
-
+  Use this when the etcd of a Kubernetes cluster has lost its quorum for good, and kubelets run the control plane from
+  manifests, as kubeadm sets it up. The run stops controllers, schedulers and API servers on all hosts, so that none of
+  them works with the former state. It restores etcd from a snapshot or from the data of a survivor
+  (etcd-restore-snapshot, etcd-restore-survivor), with a revision above all former ones. Then it starts the API servers,
+  waits until they are ready, starts the controllers, and restarts the kubelets. Pods continue to run meanwhile. At the
+  end it names the members, the objects that are lost, the deleted ones that exist again, and the pods that run and that
+  the restored cluster does not know. If an earlier run ended after it had stopped the control plane, this one starts it
+  again.
 quorum: lost
-
 inputs:
-  cluster:
-    type: cluster
-    description: The cluster of etcd that the control plane uses
+  cluster: { type: cluster, description: The cluster of etcd that the control plane uses }
   way:
     type: enum
     values: [recommended, survivor, snapshot]
     default: recommended
     description: 'What etcd is restored from. Default: what loses less'
-  snapshotHost:
-    type: string
-    default: ''
-    description: 'For way: snapshot, the host that has the snapshot. Default: the host of the newest sound backup'
-  snapshotPath:
-    type: string
-    default: ''
-    description: 'For way: snapshot, path of the snapshot on that host. Default: the newest sound backup'
+  snapshotHost: { type: string, default: '', description: 'Host of the snapshot. Default: the newest sound backup' }
+  snapshotPath: { type: string, default: '', description: 'For way: snapshot, its path on that host' }
   acknowledgeUnreachable:
     type: list
     default: []
-    description: Hosts that cannot be reached. By naming them, you confirm that etcd and the API server never start there again with their old data
-  stable:
-    type: duration
-    default: 10s
-    description: How long etcd and the control plane must stay healthy
+    description: >-
+      Hosts that cannot be reached. Naming one confirms that etcd and the API server never start there again with their
+      old data
+  stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
+with:
+  host: ${{ host }}
 
-cluster: ${{ inputs.cluster }}
-
-steps:
-  # A problem found here ends the run, because nothing was changed yet.
-  - name: look at etcd and at the control plane
-    parallel:
+checks:
+  - parallel:
       - id: survey
         uses: recover.survey
-        with: { cluster: '${{ inputs.cluster }}' }
-        onFailure: fail
       - id: before
         uses: kubernetes.inspect
-        with: { cluster: '${{ inputs.cluster }}', etcd: true }
-        onFailure: fail
-
+        with: { etcd: true }
+        allowProblems: true
   - set:
-      unconfirmed: '${{ steps.before.unreachable.filter(h, !(h in inputs.acknowledgeUnreachable)) }}'
+      unconfirmed: ${{ steps.before.unreachable.filter(h, !(h in inputs.acknowledgeUnreachable)) }}
       # An earlier run may have restored etcd and ended before it started the control plane.
-      way: "${{ !steps.survey.lost ? 'none' : inputs.way != 'recommended' ? inputs.way : inputs.snapshotPath != '' ? 'snapshot' : steps.survey.recommend }}"
-      missing: '${{ [""].filter(name, name != "") }}'
-
+      way: >-
+        ${{ !steps.survey.lost ? 'none' : inputs.way != 'recommended' ? inputs.way :
+        inputs.snapshotPath != '' ? 'snapshot' : steps.survey.recommend }}
+      missing: ${{ [""].take(0) }}
   - name: the control plane can be stopped and started
-    onFailure: fail
     assert:
       - that: steps.survey.lost || steps.before.stopped.size() > 0 || steps.survey.verdict == "no"
-        else: 'It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.'
+        else: >-
+          It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.
       - that: steps.survey.lost || steps.before.stopped.size() > 0
         else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: vars.unconfirmed.size() == 0
-        else: "${{ vars.unconfirmed.join(', ') }} cannot be reached, so the control plane there cannot be stopped. Bring the host back, or make certain that it stays off and name it under acknowledgeUnreachable."
+        else: >-
+          ${{ vars.unconfirmed.join(', ') }} cannot be reached, so the control plane there cannot be stopped. Bring the
+          host back, or make certain that it stays off and name it under acknowledgeUnreachable.
       - that: steps.before.planes.size() > 0
-        else: 'No kubelet on the hosts of ${{ inputs.cluster }} runs a control plane from manifests. If the API servers are on other hosts, name them in the inventory under after.kubeApiserver. If something else runs them, stop them, use etcd-recover, and start them again.'
+        else: >-
+          No kubelet on the hosts of ${{ inputs.cluster }} runs a control plane from manifests. If the API servers are
+          on other hosts, name them in the inventory under after.kubeApiserver. If something else runs them, stop them,
+          use etcd-recover, and start them again.
       - that: steps.before.obstacles.size() == 0
-        else: "${{ steps.before.obstacles.join(' ') }} Nothing was changed."
-
+        else: ${{ steps.before.obstacles.join(' ') }} Nothing was changed.
   - name: there is something to restore from
     if: steps.survey.lost
-    onFailure: fail
     assert:
       - that: inputs.way != "recommended" || steps.survey.mendFirst == ""
-        else: '${{ steps.survey.mendFirst }}'
+        else: ${{ steps.survey.mendFirst }}
       - that: vars.way != "start"
-        else: 'Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover, which starts the members again. The API servers then find them by themselves. To restore anyway, set way.'
+        else: >-
+          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover, which starts the members again. The API
+          servers then find them by themselves. To restore anyway, set way.
       - that: vars.way != "none"
-        else: "${{ inputs.cluster }} cannot be restored, because no usable data or backup was found: ${{ steps.survey.because }} ${{ steps.survey.unknown.join(' ') }}"
+        else: >-
+          ${{ inputs.cluster }} cannot be restored, because no usable data or backup was found:
+          ${{ steps.survey.because }} ${{ steps.survey.unknown.join(' ') }}
       - that: (inputs.snapshotPath == "") == (inputs.snapshotHost == "")
-        else: 'Set both snapshotHost and snapshotPath, or neither.'
+        else: Set both snapshotHost and snapshotPath, or neither.
       - that: vars.way != "snapshot" || inputs.snapshotPath != "" || steps.survey.snapshot.possible
-        else: '${{ steps.survey.snapshot.loses }}'
+        else: ${{ steps.survey.snapshot.loses }}
       - that: vars.way != "survivor" || steps.survey.hosts.exists(h, h.member != "" && h.data == "there")
-        else: '${{ steps.survey.survivor.loses }}'
+        else: ${{ steps.survey.survivor.loses }}
 
+steps:
+  - phase: Agree on the restore
+    onFailure: fail
   - id: agree
-    name: agree on the restore
     if: steps.survey.lost
     steps:
       - id: plan
         name: every member can be restored
         uses: recover.plan
         with:
-          cluster: '${{ inputs.cluster }}'
-          acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
-          snapshotHost: '${{ vars.way != "snapshot" ? "" : inputs.snapshotPath != "" ? inputs.snapshotHost : steps.survey.snapshot.host }}'
-          snapshotPath: '${{ vars.way != "snapshot" ? "" : inputs.snapshotPath != "" ? inputs.snapshotPath : steps.survey.snapshot.path }}'
+          acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+          snapshotHost: >-
+            ${{ vars.way != "snapshot" ? "" :
+            inputs.snapshotPath != "" ? inputs.snapshotHost : steps.survey.snapshot.host }}
+          snapshotPath: >-
+            ${{ vars.way != "snapshot" ? "" :
+            inputs.snapshotPath != "" ? inputs.snapshotPath : steps.survey.snapshot.path }}
           survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
-        onFailure: fail
-
       - set:
           seats: '${{ has(steps.plan.seats) ? steps.plan.seats : [] }}'
           missing: '${{ has(steps.plan.left) ? steps.plan.left : [] }}'
       - set:
-          margin: '${{ (vars.seats.size() - 1) / 2 }}'
-          bare: '${{ vars.seats.map(s, s.host).filter(h, !(h in steps.before.planes)) }}'
-
+          margin: ${{ (vars.seats.size() - 1) / 2 }}
+          bare: ${{ vars.seats.map(s, !(s.host in steps.before.planes), s.host) }}
       # The survey has verified the newest backup. A snapshot that must be copied or decrypted is verified later.
-      - if: vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) && !(inputs.snapshotHost in steps.plan.newPrograms) && !inputs.snapshotPath.endsWith(".age")
+      - if: >-
+          vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) &&
+          !(inputs.snapshotHost in steps.plan.newPrograms) && !inputs.snapshotPath.endsWith(".age")
         steps:
           - id: named
             uses: snapshot.verify
             with:
-              cluster: '${{ inputs.cluster }}'
-              host: '${{ inputs.snapshotHost }}'
-              path: '${{ inputs.snapshotPath }}'
-            onFailure: fail
+              host: ${{ inputs.snapshotHost }}
+              path: ${{ inputs.snapshotPath }}
           - name: the snapshot can be restored
-            onFailure: fail
             assert:
               - that: steps.named.ok
                 else: 'This snapshot cannot be used: ${{ steps.named.why }} Choose another. Nothing was changed.'
-
       - id: consent
         name: 'restore the control plane (way: ${{ vars.way }})'
         approve:
-          message: |
+          message: >
             ${{ steps.survey.summary }}
 
-            **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' ? steps.survey.survivor.loses : inputs.snapshotPath == '' ? steps.survey.snapshot.loses : 'Everything is lost that was written after the snapshot ' + inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }} Objects that were deleted after the restored state exist again.
 
-            **The members will be** ${{ vars.seats.map(s, s.member + ' on ' + s.host).join(', ') }}. ${{ vars.margin == 0 ? 'The margin is 0: etcd stops again if any of them fails.' : 'The margin is ' + string(vars.margin) + ': so many of them may fail.' }}${{ vars.missing.size() == 0 ? '' : ' No host is left for ' + vars.missing.join(', ') + ': add members afterwards (etcd-add-member).' }}${{ vars.bare.size() == 0 ? '' : ' No API server runs on ' + vars.bare.join(', ') + '.' }}
+            **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' ? steps.survey.survivor.loses :
+            inputs.snapshotPath == '' ? steps.survey.snapshot.loses :
+            'Everything is lost that was written after the snapshot ' + inputs.snapshotHost + ':' +
+            inputs.snapshotPath + '.' }} Objects that were deleted after the restored state exist again.
 
-            **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to run, but nothing replaces one that fails. Afterwards, kubelets end the pods that were created later than the restored state. The run names them and the objects.
 
-            Hosts that you confirm are off: ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+            **The members will be** ${{ vars.seats.map(s, s.member + ' on ' + s.host).join(', ') }}. The margin is
+            ${{ vars.margin }}:
+            ${{ (vars.margin == 0 ? 'etcd stops again if any of them fails.' : 'so many of them may fail.') +
+            (vars.missing.size() == 0 ? '' :
+            ' No host is left for ' + vars.missing.join(', ') + ': add members afterwards (etcd-add-member).') +
+            (vars.bare.size() == 0 ? '' : ' No API server runs on ' + vars.bare.join(', ') + '.') }}
 
-  - name: restore ${{ inputs.cluster }}
-    steps:
+
+            **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to
+            run, but nothing replaces one that fails. Afterwards, kubelets end the pods that were created later than the
+            restored state. The run names them and the objects.
+
+
+            Hosts that you confirm are off:
+            ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+
+  - phase: Stop the control plane, restore etcd, and start it again
+  - steps:
       # Controllers stop first. With a part of the API servers, they would take nodes for dead and move their pods.
       - id: stopControllers
-        name: stop controllers and schedulers
         if: steps.survey.lost
         forEach: steps.before.planes
         as: host
@@ -157,20 +163,9 @@ steps:
         steps:
           - name: '${{ host }}: stop controllers and scheduler'
             uses: kubernetes.stop
-            with:
-              cluster: '${{ inputs.cluster }}'
-              host: '${{ host }}'
-              components: [kube-controller-manager, kube-scheduler]
-            undo:
-              - name: '${{ host }}: start controllers and scheduler again'
-                uses: kubernetes.start
-                with:
-                  cluster: '${{ inputs.cluster }}'
-                  host: '${{ host }}'
-                  components: [kube-controller-manager, kube-scheduler]
-
+            with: { components: [kube-controller-manager, kube-scheduler] }
+            undo: kubernetes.start
       - id: stopServers
-        name: stop the API servers
         if: steps.survey.lost
         forEach: steps.before.planes
         as: host
@@ -178,147 +173,115 @@ steps:
         steps:
           - name: '${{ host }}: stop the API server'
             uses: kubernetes.stop
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', components: [kube-apiserver] }
-            undo:
-              - name: '${{ host }}: start the API server again'
-                uses: kubernetes.start
-                with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', components: [kube-apiserver] }
-
+            with: { components: [kube-apiserver] }
+            undo: kubernetes.start
       - set: { revision: 0, lostRevisions: 0, lost: '', alarm: '' }
-
       - id: fromSurvivor
-        name: restore etcd from the data of a survivor
         if: vars.way == "survivor"
         steps:
           - id: survivor
             call: etcd-restore-survivor
             with:
-              cluster: '${{ inputs.cluster }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
               approved: true
-              stable: '${{ inputs.stable }}'
+              stable: ${{ inputs.stable }}
           - set:
-              revision: '${{ steps.survivor.revisionOfSurvivor }}'
-              lostRevisions: '${{ steps.survivor.entriesLost }}'
-              lost: '${{ steps.survivor.lost }}'
-
+              revision: ${{ steps.survivor.revisionOfSurvivor }}
+              lostRevisions: ${{ steps.survivor.entriesLost }}
+              lost: ${{ steps.survivor.lost }}
       - id: fromSnapshot
-        name: restore etcd from a snapshot
         if: vars.way == "snapshot"
         steps:
           - id: snapshot
             call: etcd-restore-snapshot
             with:
-              cluster: '${{ inputs.cluster }}'
-              snapshotHost: '${{ inputs.snapshotHost }}'
-              snapshotPath: '${{ inputs.snapshotPath }}'
-              acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}'
+              snapshotHost: ${{ inputs.snapshotHost }}
+              snapshotPath: ${{ inputs.snapshotPath }}
+              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
               approved: true
-              stable: '${{ inputs.stable }}'
+              stable: ${{ inputs.stable }}
           - set:
-              revision: '${{ steps.snapshot.snapshotRevision }}'
-              lostRevisions: '${{ steps.snapshot.lostRevisions }}'
-              lost: '${{ steps.snapshot.lost }}'
-              alarm: '${{ steps.snapshot.alarm }}'
-
-      # Kubelets end unknown pods as soon as they reach an API server, so this is the last moment to see them.
-      - id: running
+              revision: ${{ steps.snapshot.snapshotRevision }}
+              lostRevisions: ${{ steps.snapshot.lostRevisions }}
+              lost: ${{ steps.snapshot.lost }}
+              alarm: ${{ steps.snapshot.alarm }}
+      - id: running # Kubelets end unknown pods once they reach an API server, so this is the last moment to see them.
         uses: kubernetes.pods
-        with: { cluster: '${{ inputs.cluster }}' }
-
       - id: startServers
-        name: start the API servers
         forEach: steps.before.planes
         as: host
         maxParallel: 10
         steps:
           - name: '${{ host }}: start the API server'
             uses: kubernetes.start
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', components: [kube-apiserver] }
-
+            with: { components: [kube-apiserver] }
       - id: ready
         name: the API servers are ready
         gate: kubernetes.inspect
-        with: { cluster: '${{ inputs.cluster }}' }
         until: gate.apiServersReady && !gate.unreachable.exists(h, h in steps.before.planes)
-        every: 1s
         timeout: 10m
-        else: 'etcd is restored, but not every API server is known to be ready. See its log on the host: crictl logs, or /var/log/pods.'
-
-      # Each of them begins with an empty memory.
-      - id: startControllers
-        name: start controllers and schedulers
+        else: >-
+          etcd is restored, but not every API server is known to be ready. See its log on the host: crictl logs, or
+          /var/log/pods.
+      - id: startControllers # Each of them begins with an empty memory.
         forEach: steps.before.planes
         as: host
         maxParallel: 10
         steps:
           - name: '${{ host }}: start controllers and scheduler'
             uses: kubernetes.start
-            with:
-              cluster: '${{ inputs.cluster }}'
-              host: '${{ host }}'
-              components: [kube-controller-manager, kube-scheduler]
-
+            with: { components: [kube-controller-manager, kube-scheduler] }
       - id: kubelets
-        name: restart the kubelets
         forEach: steps.before.kubelets
         as: host
         steps:
           - uses: kubernetes.kubelet.restart
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
-
       - id: complete
         name: the control plane is complete, and stays so
         gate: kubernetes.inspect
-        with: { cluster: '${{ inputs.cluster }}' }
         until: gate.complete && !gate.unreachable.exists(h, h in steps.before.planes)
         stable: ${{ inputs.stable }}
-        every: 1s
         timeout: 10m
-        else: 'The API servers were ready, but the control plane is not known to be complete.'
+        else: The API servers were ready, but the control plane is not known to be complete.
     always:
       - name: tell people how it ended
         notify:
           message: 'The restore of the control plane of ${{ inputs.cluster }} ended: ${{ outcome }}.'
 
-  # The control plane works again, so the report can take its time.
+  - phase: Find out what was lost # The control plane works again, so the report can take its time.
   - id: lost
     uses: kubernetes.lost
-    with: { cluster: '${{ inputs.cluster }}', revision: '${{ vars.revision }}' }
-
+    with:
+      revision: ${{ vars.revision }}
   - id: unknown
     uses: kubernetes.pods.unknown
     with:
-      cluster: '${{ inputs.cluster }}'
-      host: '${{ steps.complete.hosts.filter(h, h.ready)[0].host }}'
-      pods: '${{ steps.running.pods }}'
-      looked: '${{ steps.running.nodes }}'
-      lost: '${{ steps.before.unreachable }}'
-
+      host: ${{ steps.complete.hosts.filter(h, h.ready)[0].host }}
+      pods: ${{ steps.running.pods }}
+      looked: ${{ steps.running.nodes }}
+      lost: ${{ steps.before.unreachable }}
   - id: after
-    name: look at the members
     uses: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}', hash: false }
-
-  - set:
-      unseen: "${{ steps.before.unreachable.size() == 0 ? '' : 'More may be lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.' }}"
+    with: { hash: false }
 
 outputs:
-  way: '${{ vars.way }}'
-  members: '${{ steps.after.members.map(m, m.name + " on " + m.host) }}'
-  margin: '${{ steps.after.margin }}'
-  missingMembers: '${{ vars.missing }}'
-  restoredRevision: '${{ vars.revision }}'
-  lost: '${{ vars.lost }}'
-  # -1 if nobody can know the number. `lost` has the reason.
-  lostRevisions: '${{ vars.lostRevisions }}'
-  alarm: '${{ vars.alarm }}'
-  lostObjects: '${{ steps.lost.objects }}'
-  moreObjects: '${{ steps.lost.more }}'
+  way: ${{ vars.way }}
+  members: ${{ steps.after.members.map(m, m.name + " on " + m.host) }}
+  margin: ${{ steps.after.margin }}
+  missingMembers: ${{ vars.missing }}
+  restoredRevision: ${{ vars.revision }}
+  lost: ${{ vars.lost }}
+  lostRevisions: ${{ vars.lostRevisions }} # -1 if nobody can know the number. `lost` has the reason.
+  alarm: ${{ vars.alarm }}
+  lostObjects: ${{ steps.lost.objects }}
+  moreObjects: ${{ steps.lost.more }}
   revivedObjects: '${{ has(steps.lost.revived) ? steps.lost.revived : [] }}'
   moreRevived: '${{ has(steps.lost.moreRevived) ? steps.lost.moreRevived : 0 }}'
-  unknownPods: '${{ steps.unknown.pods }}'
+  unknownPods: ${{ steps.unknown.pods }}
   otherNodes: '${{ steps.unknown.why == "" ? steps.unknown.nodes : ["(unknown)"] }}'
-  notKnown: '${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why, vars.unseen]).filter(why, why != "") }}'
-  formerData: '${{ steps.lost.from }}'
-  apiServers: '${{ steps.complete.hosts.filter(h, h.ready).map(h, h.host) }}'
+  notKnown: >-
+    ${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why, steps.before.unreachable.size() == 0 ? '' :
+    'More may be lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.'])
+    .filter(why, why != '') }}
+  formerData: ${{ steps.lost.from }}
+  apiServers: ${{ steps.complete.hosts.map(h, h.ready, h.host) }}
