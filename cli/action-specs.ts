@@ -15,21 +15,26 @@ export const loadActionSpecs = async (environment: NodeJS.ProcessEnv): Promise<C
   (await loadActions(environment)).catalogue
 
 /** Also returns the files of the user that cannot be used, each with the reason. */
-export async function loadActions(
-  environment: NodeJS.ProcessEnv,
-): Promise<{ readonly catalogue: Catalogue; readonly problems: readonly string[] }> {
+export async function loadActions(environment: NodeJS.ProcessEnv): Promise<{
+  readonly catalogue: Catalogue
+  readonly problems: readonly string[]
+  /** The files of the user's valid actions, by name. */
+  readonly files: ReadonlyMap<string, string>
+}> {
   // Reading the built file is much faster than loading the actions.
   builtIn ??= existsSync(builtSpecs)
     ? readSpecs()
     : import('../activities/catalogue.ts').then(({ catalogue }) => catalogue)
   const catalogue = await builtIn
   const directories = actionDirectories(environment)
-  if (directories.length === 0) return { catalogue, problems: [] }
+  if (directories.length === 0) return { catalogue, problems: [], files: new Map() }
   const { loadOwn } = await import('../worker/own-actions.ts')
-  const { actions, problems } = await loadOwn(directories, catalogue)
+  const { actions, problems, broken } = await loadOwn(directories, catalogue)
+  const specs = new Map([...catalogue, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   return {
-    catalogue: new Map([...catalogue, ...actions.map(({ spec }) => [spec.name, spec] as const)]),
+    catalogue: Object.assign(specs, { broken }),
     problems,
+    files: new Map(actions.map(({ spec, file }) => [spec.name, file])),
   }
 }
 

@@ -21,6 +21,7 @@ const bundled = [
   '@temporalio/envconfig',
   '@temporalio/proto',
   'diff',
+  're2js',
   'string-width',
   'yaml',
   'zod',

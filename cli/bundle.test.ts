@@ -18,7 +18,7 @@ test('`--help` loads one file of code, without any package', async () => {
 test('`lint` loads no client and no action', async () => {
   const { packages, bytes } = await loadedBy(['lint', 'runbooks/etcd-inspect.yaml'])
   expect(packages).toEqual([])
-  expect(bytes).toBeLessThan(1_100_000)
+  expect(bytes).toBeLessThan(1_600_000)
 })
 
 test('`run` loads the client for Temporal from a few files', async () => {
@@ -33,7 +33,7 @@ test('`run` loads the client for Temporal from a few files', async () => {
     expect(packages).toEqual([])
     expect(parts).toBeLessThan(40)
     expect(bytes).toBeGreaterThan(2_000_000)
-    expect(bytes).toBeLessThan(4_600_000)
+    expect(bytes).toBeLessThan(4_900_000)
   } finally {
     refusing.close()
   }

@@ -233,7 +233,7 @@ describe('a command loads no more than it needs', () => {
   test('lint: what reads files, and nothing that acts on hosts', () => {
     const { stdout, files, modules, packages } = loadedBy('lint', 'runbooks/etcd-backup.yaml')
     expect(stdout).toContain('is valid')
-    expect(packages).toEqual(['@marcbachmann/cel-js', ...forWidths, 'yaml', 'zod'])
+    expect(packages).toEqual(['@marcbachmann/cel-js', ...forWidths, 're2js', 'yaml', 'zod'].toSorted())
     expect(files.filter((file) => file.includes('node_modules'))).toEqual([])
     expect([...new Set(modules)].filter((path) => path.startsWith('dist/activities/')).toSorted()).toEqual([
       'dist/activities/common/failure.js',

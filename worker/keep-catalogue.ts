@@ -90,9 +90,14 @@ async function pageOf(
     // Compiling all runbooks at once would hold up the heartbeats of running steps.
     await pause(undefined, { signal })
     try {
-      programs.push(compiledOnce(name, sources, catalogue).program)
+      const { program, warnings } = compiledOnce(name, sources, catalogue)
+      programs.push(program)
+      problems.push(...warnings.slice(0, 1))
     } catch {
-      problems.push(`The runbook ${name} has errors, and is left out.`)
+      const files = sources.filter((source) => source.name === name).map(({ file }) => file)
+      problems.push(
+        `The runbook ${name} has errors, and is left out. They are listed by: quorate lint ${files.join(' ')}`,
+      )
     }
   }
   return cataloguePage({

@@ -29,12 +29,14 @@ export interface Loaded {
   readonly inventory?: Readonly<Record<string, Json>>
   /** The SHA-256 of the program's canonical JSON, in hex. */
   readonly hash: string
+  /** About the files of the runbook, one line each. */
+  readonly warnings?: readonly string[]
 }
 
 /** Finds and compiles a runbook, and checks its inputs. Throws `InputError`. */
 export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
   const { runbook, inputs, directories, catalogue, inventory } = options
-  const { program, hash } = compiledOnce(runbook, await readRunbooks(directories), catalogue)
+  const { program, hash, warnings } = compiledOnce(runbook, await readRunbooks(directories), catalogue)
   const checked = checkInputs(program.inputs, inputs, inventory)
   if (!checked.ok) {
     throw new InputError(
@@ -42,7 +44,13 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
     )
   }
   refuseUnknownCluster(program, checked.value)
-  return { program, inputs: checked.value, hash, ...keptOf(program, checked.value, inventory) }
+  return {
+    program,
+    inputs: checked.value,
+    hash,
+    ...(warnings.length > 0 && { warnings }),
+    ...keptOf(program, checked.value, inventory),
+  }
 }
 
 /** Throws `InputError` for what the inventory lacks, and for a secret, which Temporal and the record would keep. */
@@ -69,6 +77,7 @@ const optionHint = (problems: readonly { readonly input: string }[]): string =>
 interface Compiled {
   readonly program: Program
   readonly hash: string
+  readonly warnings: readonly string[]
 }
 
 /** The runbooks that were read last, with the programs compiled from them. They rarely change between two runs. */
@@ -90,8 +99,8 @@ export function compiledOnce(
     last = { sources, catalogue, compiled: new Map() }
   const known = last.compiled.get(name)
   if (known) return known
-  const program = runbookNamed(name, sources, catalogue)
-  const compiled = { program, hash: hashOf(program) }
+  const { program, warnings } = runbookNamed(name, sources, catalogue)
+  const compiled = { program, hash: hashOf(program), warnings }
   last.compiled.set(name, compiled)
   return compiled
 }

@@ -1,11 +1,13 @@
 import { readdir } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { basename, extname, join, resolve } from 'node:path'
 import { readText } from '../activities/common/text-file.ts'
 import { type OwnAction, readOwnAction } from '../dsl/compile/own-action.ts'
 import { type OwnKind, readOwnKind } from '../dsl/compile/own-kind.ts'
 import type { Checked } from '../dsl/yaml/problem.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
+import { nameOnItsLine } from '../dsl/yaml/name-line.ts'
+import { rewrittenIn } from '../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
 export interface Own {
@@ -13,6 +15,9 @@ export interface Own {
   readonly kinds: readonly OwnKind[]
   /** The files that cannot be used, each with the reason. */
   readonly problems: readonly string[]
+  /** About the files that are used. */
+  readonly warnings: readonly string[]
+  readonly broken: NonNullable<Catalogue['broken']>
 }
 
 /**
@@ -37,7 +42,16 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
   const kinds = files
     .filter(({ text }) => hasKey(text, 'kind') && !hasKey(text, 'apiVersion'))
     .flatMap(({ file, text }) => accepted(file, text, readOwnKind(file, text, catalogue), ({ name }) => name))
-  return { actions, kinds, problems }
+  const used = new Set([...actions, ...kinds].map(({ file }) => file))
+  const warnings = files
+    .filter(({ file }) => used.has(file))
+    .flatMap(({ file, text }) =>
+      rewrittenIn(file, text).map((one) => `Warning: ${printProblems([one], new Map([[file, text]]))}`),
+    )
+  const broken = files
+    .filter(({ file, text }) => hasKey(text, 'action') && !used.has(file))
+    .map(({ file, text }) => [nameOnItsLine(text) ?? basename(file, extname(file)), file] as const)
+  return { actions, kinds, problems, warnings, broken: new Map(broken) }
 
   function accepted<Value>(
     file: string,

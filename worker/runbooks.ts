@@ -7,7 +7,7 @@ import type { Catalogue } from '../dsl/program/action-spec.ts'
 import { compileRunbook, runbookName } from '../dsl/compile/compile.ts'
 import type { Library, RunbookText } from '../dsl/compile/compiler.ts'
 import { suggest } from '../dsl/util/near.ts'
-import { printProblems } from '../dsl/yaml/print.ts'
+import { printProblems, problemLine } from '../dsl/yaml/print.ts'
 import type { Checked } from '../dsl/yaml/problem.ts'
 import type { Program } from '../dsl/program/program.ts'
 import { packageRoot } from '../activities/common/package-root.ts'
@@ -98,7 +98,11 @@ export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, 
  * Finds and compiles a runbook by its name. Throws `InputError` if the name is unknown or ambiguous, or the file
  * invalid.
  */
-export function runbookNamed(name: string, sources: readonly RunbookOnDisk[], catalogue: Catalogue): Program {
+export function runbookNamed(
+  name: string,
+  sources: readonly RunbookOnDisk[],
+  catalogue: Catalogue,
+): { readonly program: Program; readonly warnings: readonly string[] } {
   const [first, second] = sources.filter((source) => source.name === name)
   if (!first) throw new InputError(unknown(name, sources))
   if (!isRunbook(first)) throw new InputError(`"${name}" is a part. Start a runbook that calls it.`)
@@ -107,11 +111,18 @@ export function runbookNamed(name: string, sources: readonly RunbookOnDisk[], ca
       `Two runbooks have the name "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
     )
   const program = compiled(first, catalogue, libraryOf(sources)).compiled
-  if (program.ok) return program.value
+  if (program.ok)
+    return {
+      program: program.value,
+      warnings: (program.warnings ?? []).slice(0, maxWarnings).map(problemLine),
+    }
   throw new InputError(
     `The runbook "${name}" has errors.\n${printProblems(program.problems, textsOf(sources))}`,
   )
 }
+
+/** The history of a run keeps them. */
+const maxWarnings = 20
 
 function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
   const names = sources.filter(isRunbook).map((source) => source.name)

@@ -25,7 +25,7 @@ export interface ServedActions {
  */
 export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): ServedActions {
   const current = new Map(own.actions.map((first) => [first.spec.name, followAction(first)]))
-  const actions = new Map(builtIn)
+  const actions = Object.assign(new Map(builtIn), { broken: own.broken })
   for (const first of own.actions) {
     const read = current.get(first.spec.name) ?? (() => first)
     const prepare: Action['prepare'] = (raw) => actionFrom(read()).prepare(raw)

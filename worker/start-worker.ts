@@ -86,6 +86,7 @@ async function serve(
   const { namespace } = temporal
   const own = await loadOwn(configuration.actions, catalogue)
   own.problems.forEach(say)
+  own.warnings.forEach(say)
   const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
   const environment = createEnvironment({
     kinds,

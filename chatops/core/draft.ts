@@ -3,6 +3,7 @@ import { suggest } from '../../dsl/util/near.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { Draft, RunRequest } from './collections.ts'
+import { brokenText } from './gateway-files.ts'
 import type { Gateway } from './gateway-parts.ts'
 import type { ChatCommand } from '../message/grammar.ts'
 import { fieldsOf, inputMessage, missingInputs } from './inputs.ts'
@@ -42,11 +43,12 @@ async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): P
   const program = programs.get(request.runbook)
   if (program === undefined) {
     const hint = suggest(request.runbook, programs.keys()) ?? ''
-    await reply(
-      gateway,
-      caller.event,
-      `There is no runbook "${request.runbook}". ${hint} Nothing was started.`,
-    )
+    const file = (await files.broken()).get(request.runbook)
+    const why =
+      file === undefined
+        ? `There is no runbook "${request.runbook}". ${hint}`
+        : brokenText(request.runbook, file)
+    await reply(gateway, caller.event, `${why} Nothing was started.`)
     return []
   }
   const checked = checkInputs(program.inputs, request.inputs, await files.inventory())

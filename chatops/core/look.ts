@@ -1,3 +1,4 @@
+import { brokenText } from './gateway-files.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
 import { clustersInChat } from '../../dsl/policy/chat-policy.ts'
@@ -78,15 +79,18 @@ export async function showRunbooks(gateway: Gateway, event: ChatEvent): Promise<
   const lines = groups.map(([situation, some]) =>
     item(`${situation}: `, { kind: 'code', text: some.map(({ name }) => name).join(', ') }),
   )
+  const broken = [...(await gateway.files.broken())].map(([name, file]) => text(brokenText(name, file)))
   await reply(gateway, event, {
-    lines: [title('Runbooks'), ...lines, text('"help RUNBOOK" lists the inputs of one.')],
+    lines: [title('Runbooks'), ...lines, ...broken, text('"help RUNBOOK" lists the inputs of one.')],
   })
 }
 
 /** Lists all commands, or explains a command or a runbook. */
 export async function showHelp(gateway: Gateway, event: ChatEvent, about: string | undefined): Promise<void> {
   const programs = await gateway.files.programs()
-  await reply(gateway, event, about === undefined ? commandsMessage() : topicMessage(programs, about))
+  const file = about === undefined ? undefined : (await gateway.files.broken()).get(about)
+  const topic = (name: string) => (file === undefined ? topicMessage(programs, name) : brokenText(name, file))
+  await reply(gateway, event, about === undefined ? commandsMessage() : topic(about))
 }
 
 function commandsMessage(): Message {

@@ -24,7 +24,8 @@ The address of the UI is $QUORATE_TEMPORAL_UI, else that of \`quorate up\` or of
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
     const { names } = await loadLocalRunbook(name, environment)
     const isRunbook = names.includes(name)
-    if (isRunbook && Object.keys(inputs).length > 0) await requireValidInputs(name, inputs, environment)
+    if (isRunbook && Object.keys(inputs).length > 0)
+      await requireValidInputs(name, inputs, { environment, terminal })
     return withConnection(invocation, async (connection) => {
       if (connection.ui === undefined) throw new UsageError(unknownUi(connection.address))
       const links = isRunbook

@@ -3,6 +3,7 @@ import { printProblems, problemsJson } from '../../dsl/yaml/print.ts'
 import { sortProblems } from '../../dsl/yaml/source.ts'
 import { type Command, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
+import { withActionsBelow } from '../files/actions-below.ts'
 import { filesIn } from '../files/files-in.ts'
 
 export const lint: Command = {
@@ -10,13 +11,14 @@ export const lint: Command = {
   usage: 'FILE|DIRECTORY ...',
   summary: 'check runbooks, their tests, inventories and policies',
   details: `The keys of a file tell which kind it is. Exit code 2 means that there are problems. Warnings do not count.
-The inventory files of one directory are checked together.`,
+The inventory files of one directory are checked together. A directory is checked with its folders, where the YAML
+files of other programs are left out.`,
   flags: {},
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
     const paths = [...new Set(positionals.flatMap(filesMeant))]
     const { lintFiles } = await import('../files/lint-files.ts')
-    const linted = await lintFiles(paths, environment)
+    const linted = await lintFiles(paths, withActionsBelow(positionals, environment))
     const texts = new Map(linted.flatMap((file) => [...file.texts]))
     // Sorting removes duplicates, which occur when several runbooks call the same one.
     const problems = sortProblems(linted.flatMap((file) => file.problems))
@@ -33,7 +35,7 @@ The inventory files of one directory are checked together.`,
   },
 }
 
-/** Returns the file itself, or all YAML files of a directory. */
+/** Returns the file itself, or the YAML files in a directory and below it. */
 function filesMeant(path: string): readonly string[] {
   const files = filesIn(path, /\.ya?ml$/i)
   if (files?.length === 0)

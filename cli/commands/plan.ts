@@ -32,7 +32,7 @@ cluster's lock.
     const { positionals, flags, environment } = invocation
     const [runbook = ''] = positionals
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
-    await requireValidInputs(runbook, inputs, environment)
+    await requireValidInputs(runbook, inputs, invocation, true)
     const { cluster } = inputs
     return withConnection(invocation, async (connection) => {
       const { planRun } = await import('../../client/plan-run.ts')

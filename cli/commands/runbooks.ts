@@ -1,6 +1,7 @@
 import type { Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
-import { type Command, unknownName } from '../command.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import { type Command, unknownName, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
@@ -23,6 +24,11 @@ export const runbooks: Command = {
     const [name] = positionals
     const chosen = name === undefined ? programs : programs.filter((program) => program.name === name)
     if (name !== undefined && chosen.length === 0) {
+      const { compiled, file } = found.find((one) => one.name === name) ?? {}
+      if (compiled?.ok === false)
+        throw new UsageError(
+          `The runbook "${name}" in ${file} has errors.\n${printProblems(compiled.problems, new Map(found.map((one) => [one.file, one.text])))}`,
+        )
       throw unknownName(
         'runbook',
         name,

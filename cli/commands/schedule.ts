@@ -30,7 +30,7 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
     const [runbook = ''] = positionals
     const times = timesIn(flags)
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
-    const program = await requireValidInputs(runbook, inputs, environment)
+    const program = await requireValidInputs(runbook, inputs, { environment, terminal })
     // A person has to start a runbook for a cluster without a quorum.
     if (program !== undefined && program.quorum !== 'kept')
       throw new UsageError(`${runbook} is for a cluster that has lost its quorum, and cannot be scheduled.`)

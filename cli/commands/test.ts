@@ -3,6 +3,7 @@ import { plainLine, styled } from '../view/terminal.ts'
 import type { TestResult } from '../../runbook-tests/run-tests.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
+import { withActionsBelow } from '../files/actions-below.ts'
 import { filesCompiler } from '../files/runbook-files.ts'
 import type { LoadedTests } from '../files/test-files.ts'
 
@@ -15,7 +16,7 @@ export const test: Command = {
   name: 'test',
   usage: '[FILE|DIRECTORY ...]',
   summary: 'run the tests of runbooks, without a cluster or a network',
-  details: `The tests of NAME.yaml are in NAME.test.yaml. For a directory, all its tests run; the default is this directory.
+  details: `The tests of NAME.yaml are in NAME.test.yaml. For a directory, all tests in it and below it run; the default is this directory.
 Exit code 1 means that a test failed, 2 that a file is invalid.`,
   flags: {
     test: { type: 'string', short: 't', value: 'TEXT', help: 'run only tests whose name contains this text' },
@@ -25,8 +26,12 @@ Exit code 1 means that a test failed, 2 that a file is invalid.`,
     const { positionals, flags, terminal, environment } = invocation
     const { loadTests, testFilesOf } = await import('../files/test-files.ts')
     const { catalogue } = await import('../../activities/catalogue.ts')
-    const paths = testFilesOf(positionals.length === 0 ? ['.'] : positionals)
-    const files = await loadTests(paths, catalogue, filesCompiler(environment))
+    const roots = positionals.length === 0 ? ['.'] : positionals
+    const paths = testFilesOf(roots)
+    const files = await loadTests(paths, catalogue, filesCompiler(withActionsBelow(roots, environment)))
+    const { warningsText } = await import('../files/warnings.ts')
+    for (const warning of new Set(files.flatMap(({ warnings, texts }) => warningsText(warnings, texts))))
+      terminal.err(warning)
     const json = flags.on('json')
     const results: Tested[] = []
     for (const file of files) {

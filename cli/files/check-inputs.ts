@@ -1,22 +1,30 @@
 import type { KnownNames } from '../../dsl/program/input-names.ts'
-import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { nearest } from '../../dsl/util/near.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
-import { UsageError } from '../command.ts'
+import { type Invocation, UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'
 import { loadLocalRunbook } from './runbook-files.ts'
 
-/** Checks the inputs if the runbook is known here, and returns the runbook. Throws `UsageError` with all problems. */
+/** Checks the inputs if the runbook is known here, prints the warnings, and returns the runbook. Throws `UsageError` with all problems. */
 export async function requireValidInputs(
   runbook: string,
   given: Readonly<Record<string, unknown>>,
-  environment: NodeJS.ProcessEnv,
+  invocation: Pick<Invocation, 'environment'> & { readonly terminal: Pick<Invocation['terminal'], 'err'> },
+  /** A plan has the warnings of the runbook itself. */
+  forPlan = false,
 ): Promise<Program | undefined> {
-  const program = await localProgram(runbook, environment)
-  if (program === undefined) return undefined
+  const { environment, terminal } = invocation
+  const local = await localProgram(runbook, environment)
+  if (local === undefined) return undefined
+  const { program, warnings } = local
+  const { checkInputs, inputProblemsText } = await import('../../dsl/program/inputs.ts')
+  const { warningsAround, warningsOfInputs } = await import('./warnings.ts')
   const checked = checkInputs(program.inputs, given, await knownNames(environment))
   if (!checked.ok) throw new UsageError(`${inputProblemsText(checked.problems)}\nNothing was started.`)
+  const around = await warningsAround(program, environment)
+  for (const warning of [...(forPlan ? [] : warnings), ...around, ...warningsOfInputs(program, given)])
+    terminal.err(warning)
   return program
 }
 
@@ -24,9 +32,14 @@ export async function requireValidInputs(
  * Finds and compiles a runbook on this machine. Undefined if there is none: the worker may have it, and checks the
  * inputs then. Throws `UsageError` if the name looks like a misspelt one.
  */
-async function localProgram(name: string, environment: NodeJS.ProcessEnv): Promise<Program | undefined> {
+async function localProgram(
+  name: string,
+  environment: NodeJS.ProcessEnv,
+): Promise<{ readonly program: Program; readonly warnings: readonly string[] } | undefined> {
   const { found, names, texts } = await loadLocalRunbook(name, environment)
-  if (found?.compiled.ok === true) return found.compiled.value
+  const { warningsText } = await import('./warnings.ts')
+  if (found?.compiled.ok === true)
+    return { program: found.compiled.value, warnings: warningsText(found.compiled.warnings ?? [], texts) }
   if (found?.compiled.ok === false) throw new UsageError(printProblems(found.compiled.problems, texts))
   const near = nearest(name, names)
   if (near !== undefined) throw new UsageError(`There is no runbook "${name}". Did you mean "${near}"?`)

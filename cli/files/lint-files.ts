@@ -4,6 +4,7 @@ import { readOwnKind } from '../../dsl/compile/own-kind.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
+import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { loadActionSpecs } from '../action-specs.ts'
 import { type FileKind, kindOf } from './file-kind.ts'
 import { isInInventory, lintInventories } from './lint-inventories.ts'
@@ -48,7 +49,16 @@ export async function lintFiles(
   const inventories = files.flatMap(({ path, text, kind }) =>
     kind === 'inventory' ? [{ file: path, text }] : [],
   )
+  // The compiler warns of runbooks itself.
+  const rewritten = files
+    .filter(({ kind }) => kind !== 'runbook')
+    .map(({ path, text }) => ({
+      problems: [],
+      warnings: rewrittenIn(path, text),
+      texts: new Map([[path, text]]),
+    }))
   return [
+    ...rewritten,
     ...settings,
     ...lintInventories(inventories, environment),
     ...runbooks,

@@ -3,6 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Problem } from '../../dsl/yaml/problem.ts'
+import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { checkTests } from '../../runbook-tests/check-tests.ts'
 import { readTests, type TestFile } from '../../runbook-tests/read-tests.ts'
@@ -16,6 +17,8 @@ export interface LoadedTests {
   readonly file: string
   readonly loaded:
     { readonly tests: TestFile; readonly program: Program } | { readonly problems: readonly Problem[] }
+  /** About the test file and its runbook. */
+  readonly warnings: readonly Problem[]
   /** The texts of all files, for printing problems. */
   readonly texts: ReadonlyMap<string, string>
 }
@@ -61,14 +64,15 @@ export async function loadTests(
   const { files, texts } = await compile(runbooks)
   const compiled = new Map(runbooks.map((path, index) => [path, files[index]?.compiled]))
   return read.map(({ file, text, tests, runbook }) => {
+    const program = runbook === undefined ? undefined : compiled.get(runbook)
+    const warnings = [...((program?.ok === true && program.warnings) || []), ...rewrittenIn(file, text)]
     const loaded = () => {
-      const program = runbook === undefined ? undefined : compiled.get(runbook)
       if (!tests.ok) return { problems: tests.problems }
       if (program?.ok !== true) return { problems: program?.problems ?? [] }
       const problems = checkTests(tests.value, program.value, catalogue)
       return problems.length > 0 ? { problems } : { tests: tests.value, program: program.value }
     }
-    return { file, texts: new Map([...texts, [file, text]]), loaded: loaded() }
+    return { file, texts: new Map([...texts, [file, text]]), loaded: loaded(), warnings }
   })
 }
 

@@ -14,13 +14,14 @@ interface WhatToRun {
 }
 
 /** Returns the runbook and its checked inputs, from the command line or from `--plan`. Throws `UsageError`. */
-export async function readRunRequest({ positionals, flags, environment }: Invocation): Promise<WhatToRun> {
+export async function readRunRequest(invocation: Invocation): Promise<WhatToRun> {
+  const { positionals, flags } = invocation
   const [runbook] = positionals
   const file = flags.text('plan')
   const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
   if (file === undefined) {
     if (runbook === undefined) throw new UsageError('The runbook is missing. Write its name, or --plan FILE.')
-    await requireValidInputs(runbook, inputs, environment)
+    await requireValidInputs(runbook, inputs, invocation)
     return { runbook, inputs }
   }
   if (Object.keys(inputs).length > 0)

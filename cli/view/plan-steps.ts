@@ -1,4 +1,4 @@
-import { argvText } from '../../dsl/util/argv-text.ts'
+import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { groupKinds } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedChange, PlannedStep } from '../../workflows/contract/plan.ts'
@@ -17,7 +17,7 @@ export function planStepLines(step: PlannedStep, plan: Plan, options: LineOption
       .flatMap((detail) =>
         typeof detail === 'string'
           ? hanging(detail, options.columns, below, below.length + 2)
-          : [fitted(`${below}  ${detail.line}`, options.columns)],
+          : [fitted(`${below}  ${detail.line}`, detail.isWhole ? Infinity : options.columns)],
       )
       .map((line) => styled(line, 'dim', options.colour)),
   ]
@@ -69,27 +69,36 @@ function detailsOf(step: PlannedStep, plan: Plan): readonly (string | LineOfFile
   return [
     ...(gate === undefined ? [] : [gateText(gate)]),
     ...(isSaid ? [said] : []),
-    ...changes.flatMap((change) => [changeText(change), ...differenceOf(change)]),
+    ...changes.flatMap((change) => [
+      changeText(change, step),
+      ...differenceOf(change),
+      ...scriptOf(change, step),
+    ]),
     ...(changes.length > 0 && preview?.complete === false ? ['more changes follow, depending on these'] : []),
     ...(undo.length === 0 ? [] : [`undo: ${undo.join('; ')}`]),
     ...(noReturn === undefined ? [] : ['no way back after this step']),
   ]
 }
 
-/** It keeps its blanks, and is not wrapped. */
-type LineOfFile = { readonly line: string }
+/** It keeps its blanks, and is not wrapped. It is cut at the edge unless it `isWhole`. */
+type LineOfFile = { readonly line: string; readonly isWhole?: true }
 
 const differenceOf = (change: PlannedChange): readonly LineOfFile[] =>
   change.kind === 'edit' ? change.difference.map((line) => ({ line: line.replace(/[\s\p{C}]/gu, ' ') })) : []
+
+function scriptOf(change: PlannedChange, { action }: PlannedStep): readonly LineOfFile[] {
+  const lines = change.kind === 'command' ? withScriptLines(change.argv, action).lines : []
+  return lines.map((line) => ({ line: line.replace(/[\s\p{C}]/gu, ' '), isWhole: true }))
+}
 
 function gateText({ stableMs = 0, timeoutMs }: NonNullable<PlannedStep['gate']>): string {
   return `waits at most ${elapsed(timeoutMs)}${stableMs > 0 ? `; it must hold for ${elapsed(stableMs)}` : ''}`
 }
 
-function changeText(change: PlannedChange): string {
+function changeText(change: PlannedChange, { action }: PlannedStep): string {
   switch (change.kind) {
     case 'command':
-      return `${change.host}$ ${argvText(change.argv)}${change.stdinBytes > 0 ? ` < ${change.stdinBytes} bytes` : ''}`
+      return `${change.host}$ ${withScriptLines(change.argv, action).command}${change.stdinBytes > 0 ? ` < ${change.stdinBytes} bytes` : ''}`
     case 'call':
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':

@@ -24,6 +24,7 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
       options,
     ),
     ...listLines('not known yet', plan.open, options),
+    ...listLines('warnings', plan.warnings ?? [], options),
     ...durationLines(plan, options),
     '',
     ...verdictLines(plan, options),

@@ -1,8 +1,10 @@
 import type { JsonSchema } from '../program/action-spec.ts'
+import { cureForBool } from '../yaml/other-tools.ts'
 import { typeName } from '../yaml/check-shape.ts'
 import type { CompiledTemplate } from './compile-template.ts'
 import { recordOf, resolveReference, type Json } from '../util/json.ts'
 import { didYouMean, listed } from '../util/near.ts'
+import { shortened } from '../util/text.ts'
 import type { ProblemDetails, Range } from '../yaml/source.ts'
 import { typeText, type Type } from '../expression/types.ts'
 import { entryOf } from '../yaml/yaml-node.ts'
@@ -30,7 +32,10 @@ export function findingsIn(
   if (typeof reference === 'string') return findingsIn(compiled, root, resolveReference(root, reference))
   const options = schema['anyOf'] ?? schema['oneOf']
   if (Array.isArray(options))
-    return fewest(options.map((option) => findingsIn(compiled, root, recordOf(option))))
+    return best(
+      compiled,
+      options.map((option) => findingsIn(compiled, root, recordOf(option))),
+    )
   if (compiled.entries !== undefined && compiled.template.kind !== 'expression')
     return inMap(compiled, root, schema)
   if (compiled.items !== undefined) return inList(compiled, root, schema)
@@ -38,10 +43,16 @@ export function findingsIn(
   return isAssignable(compiled.type, root, schema) ? [] : [wrongType(compiled, schema)]
 }
 
-/** The findings of the option that fits best. */
-function fewest(findings: readonly (readonly InputFinding[])[]): readonly InputFinding[] {
-  const [first = [], ...others] = findings
-  return others.reduce((best, next) => (next.length < best.length ? next : best), first)
+/** The findings of the option that fits best. One that refuses the value as a whole fits badly, and for its type worst. */
+function best(
+  { node }: CompiledTemplate,
+  findings: readonly (readonly InputFinding[])[],
+): readonly InputFinding[] {
+  const misfit = ([one]: readonly InputFinding[]): number => {
+    if (one?.range !== node.range) return 0
+    return one.complaint.code === 'WRONG_TYPE' ? 2 : 1
+  }
+  return findings.toSorted((a, b) => misfit(a) - misfit(b) || a.length - b.length)[0] ?? []
 }
 
 function inMap(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema): readonly InputFinding[] {
@@ -103,16 +114,21 @@ function accepts(schema: JsonSchema, type: string): boolean {
     : declared === type
 }
 
-function wrongType({ node, type }: CompiledTemplate, schema: JsonSchema): InputFinding {
+function wrongType(compiled: CompiledTemplate, schema: JsonSchema): InputFinding {
+  const { node, type } = compiled
   const message = `This must be ${schemaText(schema)}, not ${typeText(type)}.`
-  return { range: node.range, complaint: { code: 'WRONG_TYPE', message, hint: conversion(type, schema) } }
+  return { range: node.range, complaint: { code: 'WRONG_TYPE', message, hint: conversion(compiled, schema) } }
 }
 
-function conversion(type: Type, schema: JsonSchema): string | undefined {
+function conversion({ type, template }: CompiledTemplate, schema: JsonSchema): string | undefined {
   if (type.kind === 'nullable') return 'Write x == null ? … : x, or make the input required.'
-  if (schema['type'] === 'string' && ['int', 'double', 'bool'].includes(type.kind))
-    return 'Convert it with string(…).'
-  return undefined
+  if (template.kind === 'literal' && schema['type'] === 'boolean') return cureForBool(template.value)
+  if (type.kind === 'list' && recordOf(schema['items'])['type'] === 'string')
+    return 'Convert its items: list.map(x, string(x)).'
+  if (schema['type'] !== 'string' || !['int', 'double', 'bool'].includes(type.kind)) return undefined
+  if (template.kind === 'expression')
+    return `Convert it: string(${shortened(template.expression.source, 60)}).`
+  return 'Put it in quotes.'
 }
 
 function schemaText(schema: JsonSchema): string {

@@ -116,6 +116,13 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
     pin(compiler, action)
     return action
   }
+  const file = catalogue.broken?.get(name)
+  if (file !== undefined) {
+    const message = `The action "${name}" cannot be used, because ${file} has errors.`
+    const hint = `\`quorate lint ${file}\` lists them. Restart the worker when they are mended.`
+    complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
+    return undefined
+  }
   const message = `There is no action "${name}".`
   const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size}.`
   complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })

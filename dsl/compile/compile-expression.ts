@@ -37,8 +37,17 @@ export function compileExpression(
   if (typed === undefined || typed.type.kind === 'dyn' || expected.accepts(typed.type)) return typed
   const message = `This must be ${expected.text}, not ${typeText(typed.type)}.`
   const range = rangeInside(compiler.source, found.node, found.range)
-  complain(compiler, range, { code: 'EXPRESSION_TYPE', message })
+  const hint = expected.accepts({ kind: 'bool' }) ? comparisons[typed.type.kind] : undefined
+  complain(compiler, range, { code: 'EXPRESSION_TYPE', message, hint })
   return undefined
+}
+
+/** Other languages count a value that is not empty as true. */
+const comparisons: Readonly<Partial<Record<Type['kind'], string>>> = {
+  string: 'Compare it: x != "".',
+  int: 'Compare it: x != 0.',
+  list: 'Compare it: size(x) > 0.',
+  nullable: 'Compare it: x != null.',
 }
 
 export function compileCondition(context: ScopeContext, node: YamlNode): Expression | undefined {
@@ -75,7 +84,7 @@ export function compileSource(
   const place = rangeInside(compiler.source, node, range)
   if (!isJson(type)) {
     const message = `A ${typeText(type)} can be used only inside an expression.`
-    complain(compiler, place, { code: 'EXPRESSION_TYPE', message, hint: 'Convert it with string(…).' })
+    complain(compiler, place, { code: 'EXPRESSION_TYPE', message, hint: conversionOf(type) })
     return undefined
   }
   const at = originOf(compiler, place.start)
@@ -99,6 +108,12 @@ function checkOnce(
   if (result.ok && compiler.problems.length === 0)
     checked.set(node, (checked.get(node) ?? new Map<number, CheckedExpression>()).set(start, result))
   return result
+}
+
+function conversionOf(type: Type): string {
+  if ('of' in type) return conversionOf(type.of)
+  const isDuration = type.kind === 'other' && type.name === 'duration'
+  return isDuration ? 'Convert it with ….getMilliseconds().' : 'Convert it with string(…).'
 }
 
 function isJson(type: Type): boolean {

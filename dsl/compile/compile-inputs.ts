@@ -1,4 +1,4 @@
-import { patternProblem } from '../expression/cel.ts'
+import { patternProblem } from '../expression/pattern.ts'
 import { checkShape } from '../yaml/check-shape.ts'
 import type { Code } from '../yaml/codes.ts'
 import { complain, warnOfNumber, type Compiler } from './compiler.ts'
@@ -6,6 +6,8 @@ import { parseBytes, parseDuration } from '../util/duration.ts'
 import { checkValue } from '../program/inputs.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { inputSchema, type InputSource } from './input-schema.ts'
+import { cureForBool } from '../yaml/other-tools.ts'
+import { quoteHint } from '../yaml/rewritten-values.ts'
 import { childOf, entriesOf, entryOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the declared inputs of a runbook. Reports invalid ones and leaves them out. */
@@ -100,6 +102,12 @@ function parseBound(type: InputSpec['type'], value: unknown): number | undefined
 function withDefault(compiler: Compiler, node: YamlNode, spec: InputSpec): InputSpec {
   const checked = checkValue(spec, toJson(node))
   if (checked.ok) return { ...spec, default: checked.value }
-  complain(compiler, node.range, { code: 'WRONG_VALUE', message: `The default ${checked.message}.` })
+  const isText =
+    node.kind === 'scalar' &&
+    checkValue(spec, compiler.source.text.slice(node.range.start, node.range.end)).ok
+  const hint =
+    (isText ? quoteHint(compiler.source.text, node) : undefined) ??
+    (spec.type === 'boolean' ? cureForBool(toJson(node)) : undefined)
+  complain(compiler, node.range, { code: 'WRONG_VALUE', message: `The default ${checked.message}.`, hint })
   return { ...spec, required: true }
 }

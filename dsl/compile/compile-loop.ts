@@ -1,5 +1,6 @@
+import { compileItems } from './compile-items.ts'
 import { leaveScope } from './absent.ts'
-import { compileCondition, compileExpression } from './compile-expression.ts'
+import { compileCondition } from './compile-expression.ts'
 import { parallelBlock } from './compile-parallel.ts'
 import { compileTemplate } from './compile-template.ts'
 import { complain, rootNames, type BlockContext, type TypeScope } from './compiler.ts'
@@ -21,8 +22,7 @@ import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
 export function forEachBody(context: CompileContext, source: StepSource['forEach']): StepBody {
   const { scope, node, key } = context
-  const expected = { text: 'a list', accepts: ({ kind }: Type) => kind === 'list' }
-  const list = compileExpression(context, childOf(node, 'forEach') ?? node, expected)
+  const list = compileItems(context, childOf(node, 'forEach') ?? node)
   const atOnce = compileAtOnce(context, source)
   const batch = source.batch === undefined ? undefined : atOnce
   // A loop in batches is a loop over the batches, with a parallel loop of the same name in it.

@@ -54,7 +54,7 @@ test.each([
   ['a notice without a message', '  - notify: { to: [a] }', ['MISSING 9:15']],
   ['a notice that is a string', '  - notify: hello', ['WRONG_TYPE 9:13']],
   ['a notice to a name that is not in a list', '  - notify: { message: a, to: oncall }', ['WRONG_TYPE 9:31']],
-  ['a notice to a number', '  - notify: { message: a, to: [1] }', ['WRONG_TYPE 9:31']],
+  ['a notice to a number', '  - notify: { message: a, to: [1] }', ['WRONG_TYPE 9:32']],
   [
     'a notice to an input that is not a list',
     '  - notify: { message: a, to: "${{ inputs.soak }}" }',
@@ -288,8 +288,8 @@ test.each([
     ['PATTERN 9:32'],
   ],
   [
-    'a pattern that could run forever',
-    '  - if: inputs.cluster.matches("(a+)+$")\n    set: { a: 1 }',
+    'a pattern that looks ahead',
+    '  - if: inputs.cluster.matches("a(?=b)")\n    set: { a: 1 }',
     ['PATTERN 9:32'],
   ],
   [
@@ -375,7 +375,7 @@ test.each([
   ],
   ['inputs.cluster.mtches("x")', 'Unknown function "mtches". Did you mean "matches"?'],
   ['steps.before.leader.nam == "x"', '"steps.before.leader" has no field "nam". Did you mean "name"?'],
-  ['inputs.cluster', 'This must be a condition (bool), not string.'],
+  ['inputs.cluster', 'This must be a condition (bool), not string. Compare it: x != "".'],
   ['steps.soon.x == 1', 'There is no step "soon". Available: before.'],
   ['"a', 'Invalid expression: unterminated string.'],
   ['(1 == 1', 'Invalid expression: expected ")", got the end.'],
@@ -454,8 +454,8 @@ test.each([
   ['a bound in the wrong unit', runbook(inspect).replace('default: 10s', 'max: much'), ['WRONG_VALUE 6:32']],
   ['an enum without values', runbook(inspect).replace('duration, default: 10s', 'enum'), ['MISSING 6:11']],
   [
-    'an input with a pattern that could run forever',
-    runbook(inspect).replace('duration, default: 10s', "string, pattern: '(a|b*)*c'"),
+    'an input with a pattern that looks ahead',
+    runbook(inspect).replace('duration, default: 10s', "string, pattern: 'a(?=b)'"),
     ['PATTERN 6:34'],
   ],
   ['an input with a dash', runbook(inspect).replace('soak:', 'so-ak:'), ['WRONG_VALUE 6:3']],

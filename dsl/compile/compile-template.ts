@@ -1,5 +1,7 @@
 import { compileSource } from './compile-expression.ts'
-import { complain, type ScopeContext } from './compiler.ts'
+import { fullName } from '../expression/check-expression.ts'
+import { problemAt } from '../yaml/source.ts'
+import { complain, variablesOf, type ScopeContext } from './compiler.ts'
 import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
@@ -71,6 +73,28 @@ function mapTemplate(context: ScopeContext, node: MapNode, name: string): Compil
   return { node, template, type, entries: new Map(entries) }
 }
 
+/** `{{ host }}` and `${inputs.host}` are plain text. They may be meant for another program, unless they name a value. */
+function warnOfOtherTemplate(
+  { compiler: { source, shared }, scope }: ScopeContext,
+  node: ScalarNode,
+  value: string,
+): void {
+  if (!value.includes('{')) return
+  for (const { index, 0: start, 1: name, 2: root } of value.matchAll(
+    /(?<!\$)\{\{ *(\w+)|\$\{ *(inputs|vars|steps)\./g,
+  )) {
+    const variables = variablesOf(scope)
+    if (root === undefined && !Object.hasOwn(variables, name ?? '') && !fullName(name ?? '', variables))
+      continue
+    const range = rangeInside(source, node, { start: index, end: index + start.length })
+    const hint = `An expression is written \${{ … }}. ${fullName(name ?? '', variables) ?? ''}`.trim()
+    shared.warnings.push(
+      problemAt(source, range, { code: 'TEMPLATE', message: 'This stays plain text.', hint }),
+    )
+    return
+  }
+}
+
 function isLiteral(template: Template): template is Extract<Template, { readonly kind: 'literal' }> {
   return template.kind === 'literal'
 }
@@ -82,6 +106,7 @@ function textTemplate(context: ScopeContext, node: ScalarNode, value: string): C
     complain(context.compiler, range, { code: 'TEMPLATE', message: split.message })
     return broken(node)
   }
+  warnOfOtherTemplate(context, node, value)
   const [only, ...others] = split.parts
   if (only === undefined || others.length > 0) return mixedTemplate(context, node, split.parts)
   if (only.kind === 'text') return literal(node, only.text)

@@ -263,7 +263,7 @@ test.each([
   ['among others that are deeper', 'steps:\n  - name: not-this\nname: etcd-a', 'etcd-a'],
   ['in a flow mapping', '{ name: etcd-a }', 'etcd-a'],
   ['in a text that breaks later on', 'name: etcd-a\nsteps: [', 'etcd-a'],
-  ['that is said twice', 'name: etcd-a\nname: etcd-b', undefined],
+  ['that is said twice', 'name: etcd-a\nname: etcd-b', 'etcd-a'],
   ['that is no text', 'name: 12', undefined],
   ['that is not there', 'title: x', undefined],
 ])('a name %s is read', (_how, text, name) => {

@@ -17,6 +17,8 @@ import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import type { Program, Step } from '../program/program.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
+import { nameOnItsLine } from '../yaml/name-line.ts'
+import { rewrittenValues } from '../yaml/rewritten-values.ts'
 import { sortProblems, type ProblemDetails } from '../yaml/source.ts'
 import { stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
 
@@ -44,7 +46,7 @@ export function compileRunbook({
     catalogue,
     library,
     ...compiledWith(catalogue)(library),
-    warnings: [],
+    warnings: [...rewrittenValues(yaml.value)],
     calledSteps: 0,
     compileCallee,
   }
@@ -65,7 +67,7 @@ export function runbookName(file: string, text: string): string | undefined {
   const [plain, another] = text.matchAll(/^name: +([a-z][a-z0-9]*(?:[-.][a-z0-9]+)+) *\r?$/gm)
   if (plain !== undefined && another === undefined) return plain[1]
   const yaml = readYaml(file, text)
-  return yaml.ok ? stringIn(yaml.value.root, 'name') : undefined
+  return yaml.ok ? stringIn(yaml.value.root, 'name') : nameOnItsLine(text)
 }
 
 function programOf(
@@ -146,6 +148,7 @@ function compileAlone(
 ): Checked<CompiledCallee> {
   const { calledSteps, warnings } = shared
   const earlier = warnings.length
+  warnings.push(...rewrittenValues({ source, root }))
   const called = compilerFor(source, shared, { path: [...path, name], quorum: block.quorum })
   const parts = compileParts(called, root, { ...block, prefix: '' })
   if (parts === undefined || called.problems.length > 0) return { ok: false, problems: called.problems }

@@ -188,7 +188,11 @@ export const stepSchemas = {
     ...anyStep,
   }),
   forEach: z.strictObject({
-    forEach: z.string().describe('A list. The steps run once for each item, one item after the other.'),
+    forEach: z
+      .union([z.string(), z.array(z.unknown())])
+      .describe(
+        'A list, or an expression that gives one. The steps run once for each item, one item after the other.',
+      ),
     as: identifierText.describe('The name of the item in the steps.').default('item'),
     maxParallel: atOnce
       .describe(

@@ -3,6 +3,7 @@ import { checkShape, parseValidKeys } from '../yaml/check-shape.ts'
 import { complain, type Compiler } from './compiler.ts'
 import { listed, nearest } from '../util/near.ts'
 import { stepKinds, stepSchemas, type StepKind, type StepSource } from './runbook-schema.ts'
+import { cureForKey } from '../yaml/other-tools.ts'
 import { entryOf, type MapNode, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** A step of a known kind, with valid keys. */
@@ -42,6 +43,13 @@ function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
 }
 
 function complainNoKind(compiler: Compiler, node: MapNode): void {
+  const foreign = node.entries.flatMap(({ key, keyRange }) => {
+    const hint = isStepKey(key) ? undefined : cureForKey(key, ['onFailure'])
+    return hint === undefined ? [] : [{ key, keyRange, hint }]
+  })
+  for (const { key, keyRange, hint } of foreign)
+    complain(compiler, keyRange, { code: 'STEP_KIND', message: `A step has no key "${key}".`, hint })
+  if (foreign.length > 0) return
   const misspelt = node.entries
     .filter(({ key }) => !isStepKey(key))
     .map(({ key, keyRange }) => ({ keyRange, near: nearest(key, stepKinds) }))

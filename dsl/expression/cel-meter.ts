@@ -13,15 +13,19 @@ export function meter(root: ASTNode): void {
     if (body !== undefined) meterLoop(node, body)
     else if (node.op === 'call' || node.op === 'rcall') meterCall(node, node.args[0])
     else if (node.op === '+') meterOperator(node, spendOnSum)
+    else if (node.op === '-') before(node, () => undefined)
     else if (node.op === 'in') meterOperator(node, spendOnSearch)
     else if (comparisons.has(node.op)) meterOperator(node, spendOnComparison)
   }
 }
 
+/** In Temporal's sandbox, to read a global takes longer than most operators. */
+const { isArray } = Array
+
 const comparisons: ReadonlySet<string> = new Set(['==', '!=', '<', '<=', '>', '>='])
 
 /** A call costs cel-js as much as so many operators, because it looks for the overload each time. */
-const stepsPerCall = 10
+const stepsPerCall = 15
 const stepsPerRound = 4
 
 /** `sortedBy` has no `handle`, and counts for itself. */
@@ -29,7 +33,7 @@ function meterLoop(node: ASTNode, body: readonly ASTNode[]): void {
   const steps = stepsOf(body)
   const loop: unknown = Reflect.get(Object(Reflect.get(node, 'meta')), 'alternate')
   before(Object(loop), (items) => {
-    const count = Array.isArray(items) ? items.length : entriesOf(Object(items)).length
+    const count = isArray(items) ? items.length : entriesOf(Object(items)).length
     spend(count * steps)
   })
 }
@@ -47,7 +51,7 @@ function meterCall(node: ASTNode, name: string): void {
   const { cost = spendOn, instead } = functionsByName.get(name) ?? {}
   if (instead !== undefined) Reflect.set(node, 'handle', instead)
   before(node, (operand) => {
-    const values: readonly unknown[] = Array.isArray(operand) ? operand : []
+    const values: readonly unknown[] = isArray(operand) ? operand : []
     values.forEach(spendOnType)
     cost(values)
   })
@@ -65,9 +69,9 @@ function meterOperator(node: ASTNode, cost: (left: unknown, right: unknown) => v
 function spendOnType(value: unknown): void {
   if (typeof value !== 'object' || value === null) return
   spend(3)
-  if (ArrayBuffer.isView(value)) return
-  if (Array.isArray(value)) return spendOnType(value[0])
+  if (isArray(value)) return spendOnType(value[0])
   if (value instanceof Map) return spendOnType(value.values().next().value)
+  if (ArrayBuffer.isView(value)) return
   const values = Object.values(value)
   spend(values.length)
   spendOnType(values[0])
@@ -78,13 +82,27 @@ function before(node: object, count: (first: unknown, second: unknown) => void):
   if (typeof handle !== 'function') return
   Reflect.set(node, 'handle', (first: unknown, second: unknown, third: unknown, fourth: unknown): unknown => {
     count(first, second)
-    return handle(first, second, third, fourth)
+    return recognisable(handle(first, second, third, fourth))
   })
 }
 
+const Time = Date
+
+/**
+ * cel-js knows a timestamp by `constructor === Date`. Temporal's sandbox replaces `Date` by a function that returns
+ * instances of the original. Source: `overrideGlobals` in @temporalio/workflow.
+ */
+function recognisable(value: unknown): unknown {
+  const isTime = typeof value === 'object' && value instanceof Time
+  return isTime && value.constructor !== Time
+    ? Object.defineProperty(value, 'constructor', { value: Time })
+    : value
+}
+
 function spendOnSum(left: unknown, right: unknown): void {
+  if (typeof left === 'bigint' || typeof left === 'number') return
   if (typeof left === 'string' && typeof right === 'string') reserveText(left.length + right.length)
-  else if (Array.isArray(left) && Array.isArray(right)) reserveList(left.length + right.length)
+  else if (isArray(left) && isArray(right)) reserveList(left.length + right.length)
   else spendOn([left, right])
 }
 
@@ -97,7 +115,7 @@ function spendOnComparison(left: unknown, right: unknown): void {
 }
 
 function spendOnSearch(wanted: unknown, within: unknown): void {
-  if (!Array.isArray(within)) return spendOn(wanted)
+  if (!isArray(within)) return spendOn(wanted)
   spend(within.length / 2)
   if (typeof wanted === 'object' || (typeof wanted === 'string' && wanted.length > 64))
     for (const item of within) spendOnComparison(wanted, item)

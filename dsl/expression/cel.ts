@@ -4,7 +4,7 @@ import { makeStrict } from './cel-strict.ts'
 import { allFunctions } from './functions/all.ts'
 import { nameIn } from './functions/function-spec.ts'
 import { sortedBy } from './sorted-by.ts'
-import { messageOf } from '../util/text.ts'
+import { patternProblem } from './pattern.ts'
 
 /** How many loops may be inside each other. */
 const maxLoops = 3
@@ -102,59 +102,11 @@ function restrict(node: ASTNode): void {
     const message = `"${name}" with a time zone is not available, because its result depends on the machine.`
     throw new NotAllowed('EXPRESSION_LIMIT', message, node)
   }
-  if (name !== 'matches') return
+  if (name !== 'matches' && name !== 'extract') return
   const pattern = args[0]
   if (pattern?.op !== 'value' || typeof pattern.args !== 'string') {
-    throw new NotAllowed('PATTERN', 'The pattern of "matches" must be a literal string.', pattern ?? node)
+    throw new NotAllowed('PATTERN', `The pattern of "${name}" must be a literal string.`, pattern ?? node)
   }
   const problem = patternProblem(pattern.args)
   if (problem !== undefined) throw new NotAllowed('PATTERN', problem, pattern)
-}
-
-const maxUnbounded = 3
-
-/**
- * Explains why a pattern is not allowed. The rules exclude patterns with a very long running time, and some harmless
- * ones too.
- */
-export function patternProblem(pattern: string): string | undefined {
-  if (pattern.length > 200) return 'A pattern may have at most 200 characters.'
-  const invalid = syntaxProblem(pattern)
-  if (invalid !== undefined) return invalid
-  const bare = pattern.replace(/\\[^1-9k]/g, 'x').replace(/\[(?:\\.|[^\]\\])*\]/g, 'x')
-  if (/\\[1-9k]/.test(bare)) return 'A pattern may not contain back-references.'
-  if (/\(\?(?!:)/.test(bare)) return 'A pattern may not contain look-around or named groups.'
-  if (repeatsARepetition(bare)) return 'A pattern may not repeat a group that contains *, +, { or |.'
-  const unbounded = bare.match(/[*+]|\{\d+,\}/g)?.length ?? 0
-  if (unbounded > maxUnbounded)
-    return `A pattern may have at most ${maxUnbounded} unbounded repetitions (*, +, {n,}).`
-  const bounds = [...bare.matchAll(/\{(\d+)(?:,(\d+))?\}/g)].map(([, least, most]) => Number(most ?? least))
-  return bounds.some((bound) => bound > 200) ? 'A repetition may have a bound of at most 200.' : undefined
-}
-
-function syntaxProblem(pattern: string): string | undefined {
-  try {
-    return RegExp(pattern) ? undefined : 'This is not a regular expression.'
-  } catch (error) {
-    return `This is not a regular expression: ${messageOf(error)}.`
-  }
-}
-
-function repeatsARepetition(bare: string): boolean {
-  const open: boolean[] = []
-  for (let at = 0; at < bare.length; at++) {
-    const character = bare[at] ?? ''
-    if (character === '(') open.push(false)
-    else if (character === ')') {
-      const risky = open.pop() === true
-      const repeated = /^[*+{]/.test(bare.slice(at + 1))
-      if (risky && repeated) return true
-      if (risky || repeated) mark(open)
-    } else if ('*+{|'.includes(character)) mark(open)
-  }
-  return false
-}
-
-function mark(open: boolean[]): void {
-  if (open.length > 0) open[open.length - 1] = true
 }

@@ -4,6 +4,7 @@ import { readableNames, typeNamed, type TypedEnvironment } from './cel-types.ts'
 import { NotAllowed, parseCel } from './cel.ts'
 import { allFunctions, functionsByName } from './functions/all.ts'
 import { nameIn, shownSignatures } from './functions/function-spec.ts'
+import { cureForField, cureForFunction, cureForSyntax, cureForVariable } from './other-languages.ts'
 import { own } from '../util/json.ts'
 import { didYouMean, suggest } from '../util/near.ts'
 import { uncapitalized } from '../util/text.ts'
@@ -56,7 +57,13 @@ export function checkExpression(
   try {
     return typeOf(source, typed, explain)
   } catch (error) {
-    return { ok: false, range: rangeOfError(error, source), complaint: syntaxComplaint(error) }
+    const complaint = syntaxComplaint(error)
+    const hint = complaint.code === 'EXPRESSION_SYNTAX' ? cureForSyntax(source) : undefined
+    return {
+      ok: false,
+      range: rangeOfError(error, source),
+      complaint: { ...complaint, ...(hint && { hint }) },
+    }
   }
 }
 
@@ -194,8 +201,11 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
       return unknownCall(known, error.summary)
     case 'no_such_overload':
       return { code: 'EXPRESSION_TYPE', ...operatorComplaint(readableNames(error.summary)) }
-    default:
-      return { code: 'EXPRESSION_TYPE', message: `${readableNames(error.summary).replace(/\.$/, '')}.` }
+    default: {
+      const isLength = known?.op === '.' && known.args[1] === 'length'
+      const message = `${readableNames(error.summary).replace(/\.$/, '')}.`
+      return { code: 'EXPRESSION_TYPE', message, hint: isLength ? cureForFunction('length') : undefined }
+    }
   }
 }
 
@@ -205,8 +215,17 @@ function unknownVariable(name: string, { variables }: TypedEnvironment, explain:
   return {
     code: 'UNKNOWN_NAME',
     message: `Unknown variable "${name}".`,
-    hint: suggest(name, Object.keys(variables)),
+    hint: fullName(name, variables) ?? cureForVariable(name) ?? suggest(name, Object.keys(variables)),
   }
+}
+
+/** In other tools, inputs, variables and results are read by their bare name. */
+export function fullName(name: string, variables: Readonly<Record<string, Type>>): string | undefined {
+  const root = ['inputs', 'vars', 'steps'].find((one) => {
+    const type = variables[one]
+    return type?.kind === 'object' && Object.hasOwn(type.fields, name)
+  })
+  return root && `Write ${root}.${name}.`
 }
 
 function unknownField(node: ASTNode | undefined, typed: TypedEnvironment, explain: Explain): ProblemDetails {
@@ -219,7 +238,8 @@ function unknownField(node: ASTNode | undefined, typed: TypedEnvironment, explai
   const kind = owner?.kind === 'object' ? kindsOfFields[owner.name] : undefined
   const source = left?.input.slice(left.start, left.end)
   const message = kind ? `There is no ${kind} "${name}".` : `"${source}" has no field "${name}".`
-  const hint = fields.length > 0 ? suggest(name, fields) : kind ? undefined : 'It has no fields.'
+  const usual = fields.length > 0 ? suggest(name, fields) : kind ? undefined : 'It has no fields.'
+  const hint = kind === undefined && source?.startsWith('steps.') ? (cureForField(name) ?? usual) : usual
   return { code: 'UNKNOWN_NAME', message, hint }
 }
 
@@ -243,10 +263,15 @@ function unknownCall(node: ASTNode | undefined, summary: string): ProblemDetails
   const call = /'(.*)'/.exec(readableNames(summary))?.[1] ?? name
   if (functionsByName.has(name)) {
     const forms = allFunctions.flatMap(shownSignatures).filter((one) => nameIn(one) === name)
-    const hint = `Write ${forms.map((form) => form.replace(/: [^:]*$/, '')).join(' or ')}.`
+    const hint = /^list\b.*\.contains\(|^contains\(list/.test(call)
+      ? 'Write x in list.'
+      : `Write ${forms.map((form) => form.replace(/: [^:]*$/, '')).join(' or ')}.`
     return { code: 'EXPRESSION_TYPE', message: `"${name}" does not accept these types: ${call}.`, hint }
   }
-  const hint = didYouMean(name, functionsByName.keys()) ?? 'docs/functions.md lists all functions.'
+  const hint =
+    cureForFunction(name) ??
+    didYouMean(name, functionsByName.keys()) ??
+    'docs/functions.md lists all functions.'
   return { code: 'UNKNOWN_NAME', message: `Unknown function "${name}".`, hint }
 }
 
@@ -261,5 +286,7 @@ function operatorComplaint(summary: string): { readonly message: string; readonl
     return { message, hint: 'Convert the int with double(…), or write 2.0 instead of 2.' }
   if (operator === '+' && kinds.includes('string'))
     return { message, hint: 'Convert the other side with string(…).' }
+  if (operator === 'in' && kinds === 'string,string') return { message, hint: 'Write text.contains(part).' }
+  if (kinds === 'int,string') return { message, hint: 'Convert one side with int(…) or string(…).' }
   return { message }
 }

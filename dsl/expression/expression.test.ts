@@ -138,11 +138,6 @@ test.each([
     /all strings, all numbers/,
   ],
   ['a value of unknown type has the wrong type', 'steps.before.anything.x + "a"', /no such overload/],
-  [
-    'a string to match is too long',
-    '["0123456789"].map(x, x + x + x + x + x + x + x + x + x + x).map(x, x + x + x + x + x + x + x + x + x + x + x)[0].matches("1")',
-    /at most 1000 characters/,
-  ],
 ])('when %s, evaluation throws an ExpressionError with the position', (_what, source, reason) => {
   expect(() => valueOf(source)).toThrow(ExpressionError)
   expect(() => valueOf(source)).toThrow(reason)

@@ -16,7 +16,7 @@ export function functionsPage(): string {
     '## Limits',
     'All runs of a worker share one thread, so the work of an expression is counted. An expression that exceeds a limit fails its step, on every machine and in every replay alike.',
     [
-      `- An evaluation takes at most ${grouped(limits.steps)} steps. A step is an operator in one round of a loop, an item that is copied or compared, or ${charactersPerStep} characters. A call takes 10 or more.`,
+      `- An evaluation takes at most ${grouped(limits.steps)} steps. A step is an operator in one round of a loop, an item that is copied or compared, or ${charactersPerStep} characters. A call takes 15 or more.`,
       `- The values that it reads, a list that it makes, and its result have at most ${grouped(limits.parts)} parts each. What it reads is nested at most ${limits.depth} deep.`,
       `- A text that it makes, and its result, have at most ${grouped(limits.characters)} characters.`,
     ].join('\n'),

@@ -37,4 +37,7 @@ export interface PreconditionSpec {
   readonly onAnyHost?: true
 }
 
-export type Catalogue = ReadonlyMap<string, ActionSpec>
+export interface Catalogue extends ReadonlyMap<string, ActionSpec> {
+  /** The files of users' actions that have errors, by the name of the action. */
+  readonly broken?: ReadonlyMap<string, string>
+}

@@ -1,3 +1,4 @@
+import { patternOf } from '../expression/pattern.ts'
 import { amountText, parseBytes, parseDuration } from '../util/duration.ts'
 import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } from './input-names.ts'
 import { isRecord, own, type Json } from '../util/json.ts'
@@ -207,7 +208,7 @@ function boundsProblem(spec: InputSpec, value: Json): string | undefined {
   const { pattern, min, max } = spec
   if (pattern !== undefined && typeof value === 'string') {
     if (value.length > maxMatchedLength) return `must be at most ${maxMatchedLength} characters`
-    if (!new RegExp(`^(?:${pattern})$`).test(value)) return `must match ${pattern}`
+    if (!patternOf(pattern).isWhole(value)) return `must match ${pattern}`
   }
   const size = typeof value === 'string' || Array.isArray(value) ? value.length : value
   if (typeof size !== 'number') return undefined

@@ -7,7 +7,7 @@ export function argvText(argv: readonly string[]): string {
   return argv.map(wordText).join(' ')
 }
 
-const isScript = (word: string): boolean => word.trim().includes('\n') || word.length > 200
+export const isScript = (word: string): boolean => word.trim().includes('\n') || word.length > 200
 
 function lineCount(script: string): string {
   const lines = script.trim().split('\n').length

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import type { Code } from './codes.ts'
 import { recordOf, resolveReference } from '../util/json.ts'
 import { didYouMean, listed } from '../util/near.ts'
+import { cureForBool, cureForKey, cureForValue } from './other-tools.ts'
+import { afterComma, quoteHint } from './rewritten-values.ts'
 import type { Checked, Problem } from './problem.ts'
 import { problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
 import { entriesOf, entryOf, nodeAt, toJson, type Path, type YamlNode } from './yaml-node.ts'
@@ -63,7 +65,7 @@ function problemsOf(context: Context, issue: Issue): readonly Problem[] {
   const fitting =
     issue.code === 'invalid_union' ? issue.errors.filter((one) => expectedType(one).length === 0) : []
   // If the value has the type of only one option, the mistakes are those against that option.
-  if (fitting.length === 1 && nodeAt(node, path).kind === 'map')
+  if (fitting.length === 1 && nodeAt(node, path).kind !== 'scalar')
     return fitting
       .flat()
       .flatMap((inner) => problemsOf(context, { ...inner, path: [...path, ...inner.path] }))
@@ -111,7 +113,11 @@ function unknownKey(
   return problemAt(source, entryOf(parent, key)?.keyRange ?? parent.range, {
     code: 'UNKNOWN_KEY',
     message: `${capital(where)} has no key "${key}".`,
-    hint: didYouMean(key, known) ?? validKeys(known),
+    hint:
+      cureForKey(key, known) ??
+      afterComma(source, parent, entryOf(parent, key)) ??
+      didYouMean(key, known) ??
+      validKeys(known),
   })
 }
 
@@ -134,12 +140,17 @@ function nameOf(path: Path): string {
     .replace(/^\./, '')
 }
 
-function complaintOf({ node }: Context, issue: Issue, path: Path): ProblemDetails {
+function complaintOf({ source, node }: Context, issue: Issue, path: Path): ProblemDetails {
   const subject = path.length === 0 ? 'This' : `"${nameOf(path)}"`
   const given = toJson(nodeAt(node, path))
   if (issue.code === 'invalid_type') {
     const message = `${subject} must be ${typeName(issue.expected)}.`
-    return { code: 'WRONG_TYPE', message, hint: unquoted(given, issue.expected) ?? schemaMessage(issue) }
+    const quoted = issue.expected === 'string' ? quoteHint(source.text, nodeAt(node, path)) : undefined
+    return {
+      code: 'WRONG_TYPE',
+      message,
+      hint: unquoted(given, issue.expected) ?? schemaMessage(issue) ?? quoted,
+    }
   }
   const types = issue.code === 'invalid_union' ? issue.errors.flatMap(expectedType) : []
   if (issue.code === 'invalid_union' && types.length > 0) {
@@ -166,7 +177,7 @@ function oneOf(values: readonly unknown[]): string {
 function similarValue(given: unknown, values: readonly unknown[]): string | undefined {
   if (typeof given !== 'string') return undefined
   if (values.some((value) => typeof value !== 'string' && String(value) === given)) return withoutQuotes
-  return didYouMean(given, values.map(String))
+  return cureForValue(given, values) ?? didYouMean(given, values.map(String))
 }
 
 const withoutQuotes = 'Write it without quotes.'
@@ -174,6 +185,7 @@ const withoutQuotes = 'Write it without quotes.'
 /** Suggests to remove the quotes if the value would then have the expected type. */
 function unquoted(given: unknown, expected: string): string | undefined {
   if (typeof given !== 'string') return undefined
+  if (expected === 'boolean' && cureForBool(given) !== undefined) return cureForBool(given)
   const pattern = expected === 'boolean' ? /^(true|false)$/i : /^-?\d+$/
   const isTyped = ['number', 'int', 'integer', 'boolean'].includes(expected)
   return isTyped && pattern.test(given) ? withoutQuotes : undefined

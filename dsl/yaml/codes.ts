@@ -20,6 +20,8 @@ export const codes = {
   TAG: 'YAML tags (`!name`) are not allowed. Quote a value that should be a string.',
   NUMBER:
     'JSON cannot represent the number exactly: it is infinite, not a number, or an integer beyond 2^53. Quote it if it should be a string.',
+  REWRITTEN:
+    'Warning: YAML reads a value as something else than is written: `3.10` as 3.1, `0644` as 644, `1e3` as 1000, `see #ops` as "see". Put it in quotes to keep it as text, or write the value that is meant.',
   EMPTY_FILE: 'The file is empty or contains only comments.',
   MISSING: 'A required key is missing. The position is the map that needs it.',
   UNKNOWN_KEY:
@@ -58,9 +60,9 @@ export const codes = {
   MAY_BE_ABSENT:
     'The step may not have run when the expression is evaluated: it has an `if`, may be skipped, or may fail while the run continues. Read its outputs in the same group or under the same `if`. Read the outputs of a `parallel` branch after the `parallel` step.',
   PATTERN:
-    "A pattern for `matches`, or an input's `pattern`, must be a literal that cannot run forever: no back-references, no look-around, no repetition inside a repetition, and at most three unbounded repetitions.",
+    "A pattern for `matches`, or an input's `pattern`, must be a literal that can be matched in linear time: at most 200 characters, no back-references, no look-around, and no repetitions that multiply to thousands.",
   TEMPLATE:
-    'A `${{` has no `}}`, there is no expression between them, or the template is in a place where templates are not evaluated.',
+    'A `${{` has no `}}`, there is no expression between them, or the template is in a place where templates are not evaluated. As a warning: a text has `{{ name }}` or `${name}`, which stays as it is.',
   UNKNOWN_HOST: 'The inventory has no host with this name.',
   HOST_TWICE: 'The cluster or group lists the host twice. A host can run only one member of a cluster.',
   SPARE_IS_MEMBER: 'The spare host already runs a member of the same cluster.',

@@ -1,3 +1,4 @@
+import { oneLine } from '../util/text.ts'
 import type { Problem } from './problem.ts'
 
 /**
@@ -7,6 +8,10 @@ import type { Problem } from './problem.ts'
 export function printProblems(problems: readonly Problem[], texts: ReadonlyMap<string, string>): string {
   return problems.map((problem) => printProblem(problem, texts.get(problem.file))).join('\n\n')
 }
+
+/** Formats a problem as one line, for a list. */
+export const problemLine = ({ file, from, message, hint }: Problem): string =>
+  oneLine(`${file}:${from.line}: ${message} ${hint ?? ''}`, 400)
 
 /** Formats problems as JSON for programs. Lines and columns start at 1. */
 export function problemsJson(problems: readonly Problem[], warnings: readonly Problem[] = []): string {

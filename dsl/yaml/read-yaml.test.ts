@@ -34,7 +34,7 @@ test.each([
   ['an alias', 'a: &x 1\nb: *x', ['ALIAS 2:4']],
   ['an alias without an anchor', 'b: *x', ['ALIAS 1:4']],
   ['a merge', 'a: 1\n<<: { b: 1 }', ['ALIAS 2:1']],
-  ['a custom tag', 'a: !include other.yaml', ['TAG 1:4', 'TAG 1:13']],
+  ['a custom tag', 'a: !include other.yaml', ['TAG 1:13']],
   ['a tag of YAML', 'a: !!str 1', ['TAG 1:10']],
   ['a list as a key', '? [a]\n: b', ['KEY_NOT_TEXT 1:3']],
   ['infinity', 'a: .inf', ['NUMBER 1:4']],

@@ -13,6 +13,7 @@ import {
 } from 'yaml'
 import type { Code } from './codes.ts'
 import { limitExceeded, maxDepth, tooDeep } from './fit-to-parse.ts'
+import { missingQuotes } from './missing-quotes.ts'
 import type { Checked, Problem } from './problem.ts'
 import {
   lineEnd,
@@ -65,7 +66,10 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   const errors = [...document.errors, ...document.warnings].slice(0, maxErrors)
   const causes = causesOf(source, errors)
   if (causes.length > 0) return { ok: false, problems: causes }
-  const problems = errors.map((error) => parserProblem(source, error))
+  // `checkTag` reports every tag.
+  const problems = errors
+    .filter(({ code }) => code !== 'TAG_RESOLVE_FAILED')
+    .map((error) => parserProblem(source, error))
   const conversion: Conversion = { source, problems }
   const root = document.contents === null ? undefined : convertNode(conversion, document.contents, 0)
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
@@ -76,11 +80,18 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   return { ok: true, value: { source, root } }
 }
 
-/** Tabs and pasted characters cause many other errors. Only the cause is reported. */
+/** Tabs, pasted characters and missing quotes cause many other errors. Only the cause is reported. */
 function causesOf(source: Source, errors: readonly YAMLError[]): readonly Problem[] {
   if (errors.length === 0) return []
   const tabs = errors.filter(({ code }) => code === 'TAB_AS_INDENT')
-  return tabs.length > 0 ? tabs.map((error) => parserProblem(source, error)) : pastedCharacters(source)
+  if (tabs.length > 0) return tabs.map((error) => parserProblem(source, error))
+  const pasted = pastedCharacters(source)
+  return pasted.length > 0
+    ? pasted
+    : missingQuotes(
+        source,
+        errors.map(({ pos }) => pos[0]),
+      )
 }
 
 /** Finds no-break spaces where YAML needs plain ones, and Markdown code fences. */
@@ -104,7 +115,6 @@ function parserProblem(source: Source, error: YAMLError): Problem {
 
 function complaintOf({ code, message }: YAMLError): ProblemDetails {
   if (code === 'NON_STRING_KEY') return { code: 'KEY_NOT_TEXT', message: keyNotText }
-  if (code === 'TAG_RESOLVE_FAILED') return { code: 'TAG', message: `${message}.` }
   if (code !== 'MULTIPLE_DOCS') return syntax(message)
   const second = 'A second document starts here. A file may contain only one.'
   return { code: 'MORE_THAN_ONE_DOCUMENT', message: second }
@@ -171,7 +181,9 @@ function convertNode(conversion: Conversion, node: Node, depth: number): YamlNod
 function checkTag(conversion: Conversion, range: Range, tag: string | undefined): void {
   if (tag === undefined) return
   const name = tag.replace('tag:yaml.org,2002:', '!!')
-  complain(conversion, range, 'TAG', `The tag "${name}" is not allowed.`)
+  const hint = name === '!' ? 'Put a value that starts with "!" in quotes.' : undefined
+  const message = `The tag "${name}" is not allowed.`
+  conversion.problems.push(problemAt(conversion.source, range, { code: 'TAG', message, hint }))
 }
 
 function nullAt(range: Range): YamlNode {

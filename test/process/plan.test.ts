@@ -1,4 +1,5 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
 import { readCommandLine } from '../../cli/command-line.ts'
@@ -7,6 +8,7 @@ import { explain } from '../../cli/errors.ts'
 import { renderPlan } from '../../cli/view/plan-view.ts'
 import type { Terminal } from '../../cli/view/terminal.ts'
 import { planRun } from '../../client/plan-run.ts'
+import { allFunctions } from '../../dsl/expression/functions/all.ts'
 import type { Plan, PlannedStep } from '../../workflows/contract/plan.ts'
 import type { Exited } from '../support/cli-process.ts'
 import {
@@ -27,10 +29,14 @@ jest.setTimeout(120_000)
 /** Plans of the library's runbooks, which must not change anything, and runs of these plans. */
 
 let world: World
+const runbooks = mkdtempSync(join(tmpdir(), 'quorate-runbooks-'))
 beforeAll(async () => {
-  world = await startWorld()
+  world = await startWorld({ settings: { QUORATE_RUNBOOKS: runbooks } })
 }, 120_000)
-afterAll(() => world?.close())
+afterAll(async () => {
+  await world?.close()
+  rmSync(runbooks, { recursive: true })
+})
 
 /** Returns everything that a change would affect: data, configuration, membership, inventory and jobs on the hosts. */
 async function everything(): Promise<unknown> {
@@ -106,9 +112,7 @@ describe('a plan changes nothing, and', () => {
     expect(stepOf(made, /new peer address/).preview?.changes).toEqual([
       expect.objectContaining({ kind: 'call', call: 'Cluster.MemberUpdate' }),
     ])
-    expect(made.noReturn).toEqual([
-      expect.objectContaining({ step: 'joined' }),
-    ])
+    expect(made.noReturn).toEqual([expect.objectContaining({ step: 'joined' })])
     expect(text).toContain('~ etcd-2 host h2 → h4')
     expect(text.split('\n').filter((line) => line.length > 110)).toEqual([])
   })
@@ -287,6 +291,41 @@ describe('`quorate run --plan`', () => {
     expect(ran).toMatchObject({ code: 2 })
     expect(`${ran.out}${ran.err}`).toContain('has changed since this run was asked for')
   })
+})
+
+test('a plan shows the scripts and warnings of an own runbook, and its run has all functions', async () => {
+  const examples = allFunctions.flatMap((spec) => spec.examples)
+  const checks = examples.map(([source, value]) => ({
+    that: `toJson(${source}) == ${JSON.stringify(JSON.stringify(value))}`,
+    else: source,
+  }))
+  writeFileSync(
+    join(runbooks, 'own.yaml'),
+    `runbook: 1
+name: own
+title: Own
+cluster: demo
+steps:
+  - set: { version: 3.10 }
+  - assert: ${JSON.stringify(checks)}
+    onFailure: fail
+  - forEach: [h1]
+    steps:
+      - uses: host.run.change
+        with: { host: '\${{ item }}', run: "set -e\\necho second line" }
+  - set: { rounds: '\${{ range(20000).all(a, range(20000).exists(b, b >= 0)) }}' }
+    if: run.by != 'test'
+    onFailure: fail
+`,
+  )
+  const planned = await planRun(world.connection, { runbook: 'own', inputs: {}, by: 'test' })
+  expect(renderPlan(planned, { columns: 300, colour: false }).join('\n')).toMatch(
+    /sh -c '\(the text below\)'\n +set -e\n +echo second line\n[^]*own\.yaml:6: YAML reads 3\.10 as 3\.1/,
+  )
+  const { code, out, err } = await quorate('run', 'own')
+  expect(err).toContain('YAML reads 3.10 as 3.1')
+  expect(`${out}${err}`).toContain('more than 10,000,000 steps')
+  expect(code).toBe(1)
 })
 
 test('`quorate plan` for a locked cluster prints the run that holds the lock', async () => {

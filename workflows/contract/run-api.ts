@@ -256,6 +256,8 @@ export interface LoadRequest {
 
 export interface LoadedRun {
   readonly program: Program
+  /** About the files of the runbook, one line each. */
+  readonly warnings?: readonly string[]
   /** The checked inputs: with defaults, durations in milliseconds, sizes in bytes. */
   readonly inputs: Readonly<Record<string, Json>>
   /** The parts of the inventory that the program may read, as they were at the start. Missing if it reads none. */

@@ -1,5 +1,5 @@
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
-import { argvText } from '../../dsl/util/argv-text.ts'
+import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
@@ -54,7 +54,7 @@ function membership({ membership: said }: Plan): readonly string[] {
   ]
 }
 
-function lists({ approvals, noReturn, open }: Plan): string {
+function lists({ approvals, noReturn, open, warnings = [] }: Plan): string {
   const parts = [
     listed(
       'Asks',
@@ -65,6 +65,7 @@ function lists({ approvals, noReturn, open }: Plan): string {
       noReturn.map(({ summary, why }) => `after ${summary}: ${why}`),
     ),
     listed('Not known yet', open),
+    listed('Warnings', warnings),
   ]
   return parts
     .filter((part) => part !== '')
@@ -121,7 +122,9 @@ function changes(step: PlannedStep): readonly string[] {
   if (preview === undefined || preview.there) return []
   const { changes: all } = preview
   const said = [
-    ...all.slice(0, mostChanges).flatMap((change) => [changed(change), ...differenceOf(change)]),
+    ...all
+      .slice(0, mostChanges)
+      .flatMap((change) => [changed(change, step), ...differenceOf(change), ...scriptOf(change, step)]),
     ...(all.length > mostChanges ? [`${all.length - mostChanges} more`] : []),
   ]
   return said.map((text) => `${indent(step, 2)}${codeSpan(text, commandText)}`)
@@ -132,10 +135,19 @@ function differenceOf(change: PlannedChange): readonly string[] {
   return all.length > mostChanges ? [...all.slice(0, mostChanges), '…'] : all
 }
 
-function changed(change: PlannedChange): string {
+const mostScriptLines = 40
+
+function scriptOf(change: PlannedChange, { action }: PlannedStep): readonly string[] {
+  const lines = change.kind === 'command' ? withScriptLines(change.argv, action).lines : []
+  const all = lines.filter((text) => text.trim() !== '')
+  const more = all.length - mostScriptLines
+  return more > 0 ? [...all.slice(0, mostScriptLines), `${more} more lines, which quorate plan shows`] : all
+}
+
+function changed(change: PlannedChange, { action }: PlannedStep): string {
   switch (change.kind) {
     case 'command':
-      return `${change.host}$ ${argvText(change.argv)}`
+      return `${change.host}$ ${withScriptLines(change.argv, action).command}`
     case 'call':
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':

@@ -131,6 +131,7 @@ async function planned(
     ...made,
     ...(refusal && { verdict: { kind: 'refused', ...refusal } }),
     ...(lock && { lock }),
+    ...(loaded.warnings && { warnings: loaded.warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
     ...(cluster !== undefined && { cluster }),
     ...(holder === null ? {} : { lockedBy: holder }),

@@ -87,6 +87,10 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
       const found = await runbooks()
       return new Map(found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])))
     },
+    async broken() {
+      const found = await runbooks()
+      return new Map(found.flatMap(({ name, file, compiled }) => (compiled.ok ? [] : [[name, file]])))
+    },
     async inventory() {
       const file = inventoryFile(undefined, environment)
       if (setting(environment, 'QUORATE_INVENTORY') === undefined && !existsSync(file)) return undefined

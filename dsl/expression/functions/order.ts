@@ -10,7 +10,7 @@ export function sortedByKeys(items: readonly unknown[], keys: readonly unknown[]
 
 export function compare(a: unknown, b: unknown): number {
   spend(2)
-  if (Array.isArray(a) && Array.isArray(b)) return compareLists(a, b)
+  if (typeof a === 'object' && Array.isArray(a) && Array.isArray(b)) return compareLists(a, b)
   if (!isOrdered(a) || !isOrdered(b) || (typeof a === 'string') !== (typeof b === 'string'))
     throw new Error('only values that are all strings, all numbers or all bools have an order')
   spendOn(a)

@@ -1,0 +1,60 @@
+import { statSync } from 'node:fs'
+import { readTextSync } from '../../activities/common/text-file.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import type { Problem } from '../../dsl/yaml/problem.ts'
+import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
+import { filesOfDirectory } from '../../worker/inventory-files.ts'
+import { loadActions } from '../action-specs.ts'
+import { inventoryFile } from './inventory-file.ts'
+
+export const warningsText = (
+  warnings: readonly Problem[],
+  texts: ReadonlyMap<string, string>,
+): readonly string[] => warnings.map((warning) => `Warning: ${printProblems([warning], texts)}`)
+
+/** The warnings about the actions that a runbook uses and about the inventory, as far as this machine has them. */
+export async function warningsAround(
+  program: Program,
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly string[]> {
+  const { files } = await loadActions(environment)
+  const inventory = inventoryFile(undefined, environment)
+  const paths = [
+    ...Object.keys(program.actions).flatMap((name) => files.get(name) ?? []),
+    ...inventoryFiles(inventory),
+  ]
+  return paths.flatMap((path) => {
+    const text = textOrNothing(path)
+    return warningsText(rewrittenIn(path, text), new Map([[path, text]]))
+  })
+}
+
+/** Only the worker must be able to read the inventory. */
+function inventoryFiles(path: string): readonly string[] {
+  try {
+    return statSync(path).isDirectory() ? filesOfDirectory(path) : [path]
+  } catch {
+    return []
+  }
+}
+
+function textOrNothing(path: string): string {
+  try {
+    return readTextSync(path)
+  } catch {
+    return ''
+  }
+}
+
+/** `--input mode=0644` is 644 if the input is an integer. */
+export function warningsOfInputs(
+  { inputs }: Program,
+  given: Readonly<Record<string, unknown>>,
+): readonly string[] {
+  return Object.entries(given).flatMap(([name, text]) =>
+    inputs[name]?.type === 'integer' && typeof text === 'string' && String(Number(text)) !== text
+      ? [`Warning: the input ${name} is an integer, so ${text} is read as ${Number(text)}.`]
+      : [],
+  )
+}

@@ -1,0 +1,27 @@
+import { checkExpression } from '../expression/check-expression.ts'
+import type { Type } from '../expression/types.ts'
+import type { YamlNode } from '../yaml/yaml-node.ts'
+import { compileExpression, type TypedExpression } from './compile-expression.ts'
+import { compileTemplate } from './compile-template.ts'
+import { complain, originOf, type ScopeContext } from './compiler.ts'
+import { sourceOfTemplate } from './template-source.ts'
+
+/** Compiles the items of a `forEach`: an expression, or a list in YAML. Undefined if it has errors. */
+export function compileItems(context: ScopeContext, node: YamlNode): TypedExpression | undefined {
+  if (node.kind !== 'list')
+    return compileExpression(context, node, { text: 'a list', accepts: ({ kind }: Type) => kind === 'list' })
+  const { compiler, scope } = context
+  const before = compiler.problems.length
+  const { template, type } = compileTemplate(context, node, 'item')
+  if (compiler.problems.length > before) return undefined
+  const source = sourceOfTemplate(template)
+  const checked = checkExpression(source, compiler.environmentOf(scope), () => undefined)
+  if (!checked.ok) {
+    const hint = 'Put the list into a variable with "set", and write "forEach: vars.NAME".'
+    complain(compiler, node.range, { ...checked.complaint, hint })
+    return undefined
+  }
+  const { roots, doubles } = checked
+  const at = originOf(compiler, node.range.start)
+  return { expression: { source, at, roots, ...(doubles.length > 0 && { doubles }) }, type }
+}

@@ -1,0 +1,144 @@
+import { expect, test } from '@jest/globals'
+import { catalogue } from '../../activities/catalogue.ts'
+import { evaluate } from '../expression/expression.ts'
+import type { Catalogue } from '../program/action-spec.ts'
+import { rewrittenIn } from '../yaml/rewritten-values.ts'
+import { compileRunbook, runbookName } from './compile.ts'
+
+const runbook = (steps: string, input = 'type: boolean, default: false') => `runbook: 1
+name: mistake
+title: A mistake
+inputs:
+  cluster: { type: cluster, description: c }
+  n: { type: integer, default: 5, description: n }
+  dry: { ${input}, description: d }
+steps:
+  - id: look
+    uses: host.run.read
+    with: { host: h1, run: [uptime] }
+${steps.replace(/^/gm, '  ')}
+`
+
+const compiled = (text: string, actions: Catalogue = catalogue) =>
+  compileRunbook({ file: 'mistake.yaml', text, catalogue: actions })
+
+function said(text: string, actions?: Catalogue): readonly string[] {
+  const result = compiled(text, actions)
+  const all = result.ok ? (result.warnings ?? []) : result.problems
+  return all.map(({ message, hint = '' }) => `${result.ok ? 'Warning: ' : ''}${message} ${hint}`)
+}
+
+const run = (inputs: string) => `- uses: host.run.read\n  with: { ${inputs} }`
+const when = (condition: string) => `- if: ${condition}\n  wait: 1s`
+
+test.each([
+  [run('host: h1, run: [sleep, 5]'), 'must be a string, not int. Put it in quotes.'],
+  [run("host: h1, run: [sleep, '${{ inputs.n }}']"), 'Convert it: string(inputs.n).'],
+  [run('host: ${{ inputs.cluster }}, run: [a]'), "Put it in quotes: '${{ inputs.cluster }}'"],
+  [run('host: h1, run: [a, --n=${{ inputs.n }}s]'), "Put it in quotes: '--n=${{ inputs.n }}s'"],
+  [run('host: h1, run: [a], env: { V: 3.10 }'), 'Put it in quotes.'],
+  [when('!(inputs.n > 1)'), "Put it in quotes: '!(inputs.n > 1)'"],
+  [when('!inputs.dry'), "Put it in quotes: '!inputs.dry'"],
+  [when('! inputs.dry'), 'Put a value that starts with "!" in quotes.'],
+  [when("'a' == inputs.cluster"), `Put it in quotes: "'a' == inputs.cluster"`],
+  [when('inputs.dry ? true : false'), "Put it in quotes: 'inputs.dry ? true : false'"],
+  [when('{{ inputs.dry }}'), 'An expression is written ${{'],
+  [when('inputs.dry and inputs.n > 1'), 'Write &&, || and !'],
+  [when('not inputs.dry'), 'Write &&, || and !'],
+  [when('inputs.n is defined'), 'Write has(x.field)'],
+  [when('inputs.cluster | length > 0'), 'There are no filters'],
+  [when('inputs.cluster.length > 0'), 'Write x.size().'],
+  [when('inputs.n = 1'), 'Write == to compare.'],
+  [when('dry'), 'Write inputs.dry.'],
+  [when('inputs.dry == True'), 'Write true.'],
+  [when('inputs.cluster'), 'Compare it: x != "".'],
+  [when('inputs.n == "5"'), 'int(…) or string(…)'],
+  [when('failure()'), '"rescue" and "always"'],
+  [when('steps.look.rc == 0'), 'Write "exitCode".'],
+  [when('steps.look.stdout == ""'), 'is "returned"'],
+  [when('steps.look.outputs.a == ""'), 'right under its id'],
+  [when('contains(inputs.cluster, "a")'), 'Write string.contains(string).'],
+  [when('inputs.cluster.split("").contains("a")'), 'Write x in list.'],
+  [when('secrets.TOKEN != ""'), 'env:NAME'],
+  [when('frobnicate(1)'), 'docs/functions.md lists all functions.'],
+  ['- set:\n    at: ${{ timestamp(run.startedAt) }}', 'Convert it with string(…).'],
+  ['- set:\n    for: ${{ duration("1s") }}', 'getMilliseconds()'],
+  ['- name: step one: wait\n  wait: 1s', "Put it in quotes: 'step one: wait'"],
+  ['- wait: 1s\n  when: inputs.dry', 'Write "if".'],
+  ['- wait: 1s\n  continue-on-error: true', 'Write "onFailure: continue".'],
+  ['- wait: 1s\n  skippable: yes', 'Write true: "yes" is a string.'],
+  ['- name: look\n  run: uptime', 'uses: host.run.read'],
+  ['- ansible.builtin.shell: uptime', 'uses: host.run.read'],
+  ['- notify: { message: one, two }', 'a comma ends a value'],
+  ['- set: { v: 3.10 }', "Warning: YAML reads 3.10 as 3.1. Write '3.10'"],
+  ['- set: { v: one, two }', 'Warning: YAML reads "two" as a key without a value.'],
+  [
+    '- set: { v: "on {{ cluster }}" }',
+    'Warning: This stays plain text. An expression is written ${{ … }}. Write inputs.cluster.',
+  ],
+  ['- set: { v: "${inputs.n}" }', 'Warning: This stays plain text.'],
+])('%s gets one message with the cure', (steps, cure) => {
+  expect(said(runbook(steps))).toEqual([expect.stringContaining(cure)])
+})
+
+test.each([
+  ['type: string, default: 3.10', "Put it in quotes: '3.10'."],
+  ['type: enum, values: [3.10]', "Put it in quotes: '3.10'."],
+  ['type: integer, default: 0644', 'Warning: YAML reads 0644 as 644.'],
+  ['type: boolean, default: no', 'Write false'],
+  ['type: number', 'Write "integer".'],
+])('the input { %s } gets one message with the cure', (input, cure) => {
+  expect(said(runbook('- wait: 1s', input))).toEqual([expect.stringContaining(cure)])
+})
+
+test.each([
+  '- set:\n    at: ${{ string(timestamp(run.startedAt)) }}',
+  "- set: { format: '{{.Name}} {{ range }} ${HOME}', version: 3.5.10, quoted: '3.10', half: 0.5 } # fine",
+])('%s gets none', (steps) => expect(said(runbook(steps))).toEqual([]))
+
+test('a forEach takes a list in YAML', () => {
+  const items = "[{ host: h1, port: 80 }, { host: 'h${{ inputs.n }}', port: '${{ inputs.n + 1 }}' }]"
+  const loop = (field: string) =>
+    runbook(`- forEach: ${items}\n  steps:\n    - set: { a: '\${{ item.${field} }}' }`)
+  const result = compiled(loop('port + 1'))
+  const step = result.ok ? result.value.steps[1] : undefined
+  expect(step?.kind === 'forEach' && evaluate(step.forEach, { inputs: { n: 5 } })).toEqual([
+    { host: 'h1', port: 80 },
+    { host: 'h5', port: 6 },
+  ])
+  expect(said(loop('prot'))).toEqual([expect.stringContaining('Did you mean "port"?')])
+})
+
+test.each([
+  '3.10',
+  '1.0',
+  '0644',
+  '01234',
+  '1e3',
+  '0x10',
+  '0o17',
+  '+5',
+  '.5',
+  '5.',
+  '-0',
+  'NULL',
+  '0.12345678901234567890',
+])('%s is not rewritten silently', (value) => {
+  for (const text of [`a: ${value}`, `[1,${value}]`, `{"a":${value}}`, `a:\r\n  - ${value}\r\n`])
+    expect(rewrittenIn('f', text).map(({ code }) => code)).toEqual(['REWRITTEN'])
+  expect(rewrittenIn('f', `${value}: '${value}'\nb: |\n  ${value}\n# ${value}`)).toEqual([])
+})
+
+test.each(['a: see #ops', 'a: #fff'])('%s is not cut off silently', (text) => {
+  expect(rewrittenIn('f', text).map(({ message }) => message)).toEqual([
+    expect.stringContaining('begins a comment'),
+  ])
+})
+
+test('a broken action is named with its file, and a broken runbook keeps its name', () => {
+  const actions = Object.assign(new Map(catalogue), { broken: new Map([['my.action', 'actions/mine.yaml']]) })
+  expect(said(runbook('- uses: my.action'), actions)).toEqual([
+    expect.stringContaining('actions/mine.yaml has errors'),
+  ])
+  expect(runbookName('other.yaml', runbook('- wait: ['))).toBe('mistake')
+})

@@ -1,0 +1,14 @@
+import { expect, test } from '@jest/globals'
+import { withScriptLines } from './script-lines.ts'
+
+const below = "'(the text below)'"
+
+test.each([
+  ['host.run.change', ['sudo', 'sh', '-c', 'a\nb\n'], `sudo sh -c ${below}`, ['a', 'b']],
+  ['host.run.change', ['sh', '-c', 'a\nb', 'name'], `sh -c ${below} name`, ['a', 'b']],
+  ['my.action', ['python3', '-c', 'a\nb', 'x'], `python3 -c ${below} x`, ['a', 'b']],
+  ['my.action', ['sh', '-c', 'a b'], "sh -c 'a b'", []],
+  ['service.stop', ['sh', '-c', 'a\nb', 'stop'], 'stop (script, 2 lines)', []],
+])('%s runs %j', (action, argv, command, lines) => {
+  expect(withScriptLines(argv, action)).toEqual({ command, lines })
+})
