@@ -29,6 +29,11 @@ export async function provide(minors, say) {
   return browser
 }
 
+/** Provides Redis, which only the campaign needs. */
+export async function provideRedis(say) {
+  if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
+}
+
 /** Provides the Matrix server for the chat tests. */
 async function provideSynapse(say) {
   const { findSynapse, whyNoSynapse } = await import('../dist/lab/programs/synapse-program.js')

@@ -5,13 +5,15 @@ import { exitCodes } from '../exit-codes.ts'
 import type { z } from 'zod'
 import { listed } from '../../dsl/util/near.ts'
 import { newAction, newActionRunbook, newActionTest } from '../files/new-action.ts'
+import { actionSubject, newKindFiles } from '../files/new-kind.ts'
 import { newRunbook, newTest } from '../files/new-runbook.ts'
 
 export const newCommand: Command = {
   name: 'new',
-  usage: '[action] NAME [--title TEXT] [--out DIR]',
-  summary: 'write a small runbook or action with its test, as a start for your own',
+  usage: '[action|kind] NAME [--title TEXT] [--out DIR]',
+  summary: 'write a small runbook, action or kind with its test, as a start for your own',
   details: `Writes NAME.yaml and NAME.test.yaml. With "action", it writes an action, and a runbook that uses it with its test.
+With "kind", it writes a kind of cluster, its actions for the systemd unit NAME, and a rolling restart with its test.
 Existing files are never overwritten.`,
   flags: {
     title: { type: 'string', value: 'TEXT', help: 'the title of the runbook, in one line' },
@@ -19,15 +21,15 @@ Existing files are never overwritten.`,
   },
   positionals: { min: 1, max: 2 },
   async run({ positionals, flags, terminal }) {
-    const [kind = '', actionName] = positionals
-    if (actionName !== undefined && kind !== 'action')
-      throw new UsageError(`Unexpected argument "${actionName}".`)
+    const [first = '', second] = positionals
+    if (second !== undefined && first !== 'action' && first !== 'kind')
+      throw new UsageError(`Unexpected argument "${second}".`)
     const directory = flags.text('out') ?? '.'
     const schemas = await schemasFrom(directory)
     const files =
-      actionName === undefined
-        ? await runbookFiles(kind, flags.text('title'), schemas)
-        : await actionFiles(actionName, schemas)
+      second === undefined
+        ? await runbookFiles(first, flags.text('title'), schemas)
+        : await (first === 'kind' ? kindFiles : actionFiles)(second, schemas)
     const written = files.map(([name]) => join(directory, name))
     const existing = written.find((path) => existsSync(path))
     if (existing !== undefined)
@@ -38,7 +40,7 @@ Existing files are never overwritten.`,
     for (const [name, text] of files) writeFileSync(join(directory, name), text, { flag: 'wx' })
     if (flags.on('json')) terminal.out(JSON.stringify({ written }))
     else {
-      const next = nextLines(written, directory, actionName !== undefined)
+      const next = nextLines(written, directory, second !== undefined)
       terminal.out([`${listed(written)} written. Next:`, ...next].join('\n'))
     }
     return exitCodes.done
@@ -71,6 +73,18 @@ async function actionFiles(name: string, schemas: string): Promise<Files> {
   ]
 }
 
+async function kindFiles(name: string, schemas: string): Promise<Files> {
+  const { ownKindSchema } = await import('../../dsl/compile/own-kind.ts')
+  const { loadActionSpecs } = await import('../action-specs.ts')
+  refuseName('a kind', name, ownKindSchema.shape.name)
+  const builtIn = [...(await loadActionSpecs({ QUORATE_ACTIONS: '' })).keys()]
+  if (builtIn.some((action) => action.startsWith(`${actionSubject(name)}.`)))
+    throw new UsageError(
+      `Actions of Quorate begin with "${actionSubject(name)}". Choose another name for the kind.`,
+    )
+  return newKindFiles(name, schemas)
+}
+
 function refuseName(what: string, name: string, schema: z.ZodType): void {
   const { error } = schema.safeParse(name)
   if (error)
@@ -83,9 +97,9 @@ async function schemasFrom(directory: string): Promise<string> {
   return relative(resolve(directory), join(packageRoot(), 'docs'))
 }
 
-function nextLines(written: readonly string[], directory: string, isAction: boolean): readonly string[] {
+function nextLines(written: readonly string[], directory: string, hasActions: boolean): readonly string[] {
   const test = written.find((file) => file.endsWith('.test.yaml')) ?? ''
-  const own = isAction ? `QUORATE_ACTIONS=${directory} ` : ''
+  const own = hasActions ? `QUORATE_ACTIONS=${directory} ` : ''
   const rows = [
     [`${own}quorate test ${test}`, 'runs its tests, without a cluster'],
     [`quorate lint ${written[0] ?? ''}`, 'checks it'],

@@ -47,3 +47,13 @@ tests:
     given:
       now: { all: [rabbit@h1, rabbit@h2, rabbit@h3], running: [rabbit@h1] }
     expect: { end: waiting, message: 'rabbit@h2, rabbit@h3', never: [forget] }
+
+  - name: a rollback starts the old node, and the new one leaves
+    given:
+      now: { fails: no answer }
+    decide: [rollback: now]
+    expect:
+      end: rolledBack
+      includes:
+        - leave/stop/undo/uses-1: { host: h2, run: [systemctl, enable, --now, rabbitmq-server.service] }
+        - join/undo/uses-1: { host: h4, env: { NODE: rabbit@h4 } }

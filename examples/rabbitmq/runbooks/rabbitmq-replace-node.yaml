@@ -12,20 +12,19 @@ inputs:
   member: { type: member, description: The member to replace }
   to: { type: host, description: The host of the new node }
 
-cluster: ${{ inputs.cluster }}
+with:
+  host: ${{ inputs.to }}
 
-steps:
+checks:
   - id: before
     uses: cluster.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
-    onFailure: fail
+    allowProblems: true
 
   - set:
-      old: '${{ steps.before.members.filter(m, m.name == inputs.member)[0] }}'
-      others: '${{ steps.before.members.filter(m, m.name != inputs.member) }}'
+      old: ${{ steps.before.byName[inputs.member] }}
+      others: ${{ steps.before.members.filter(m, m.name != inputs.member) }}
 
   - name: the other nodes are healthy
-    onFailure: fail
     assert:
       - that: vars.others.size() > 0 && vars.others.all(m, m.healthy)
         else: 'Repair the other nodes first: ${{ steps.before.problems.join("; ") }}'
@@ -33,42 +32,43 @@ steps:
   - id: cluster
     name: see which nodes the cluster has
     uses: rabbitmq.nodes
-    with: { host: '${{ vars.others[0].host }}' }
-    onFailure: fail
+    with:
+      host: ${{ vars.others[0].host }}
 
   - id: new
     name: look at RabbitMQ on ${{ inputs.to }}
     uses: rabbitmq.nodes
-    with: { host: '${{ inputs.to }}' }
-    onFailure: fail
 
   - id: queues
     name: look for queues on ${{ inputs.to }}
     uses: host.run.read
-    with: { host: '${{ inputs.to }}', run: [rabbitmqctl, --silent, list_queues, name], returns: lines }
-    onFailure: fail
+    with:
+      run: [rabbitmqctl, --silent, list_queues, name]
+      returns: lines
 
   - name: RabbitMQ on ${{ inputs.to }} has no cluster and no queues
-    onFailure: fail
     assert:
       - that: steps.new.all.size() == 1
         else: '${{ steps.new.self }} already has a cluster: ${{ steps.new.all.join(", ") }}'
       - that: steps.queues.returned.size() == 0
         else: '${{ steps.new.self }} would lose its queues: ${{ steps.queues.returned.join(", ") }}'
 
+steps:
+  - phase: Add the new node
+
   - id: join
     name: '${{ steps.new.self }}: join the cluster'
     uses: host.run.change
     with:
-      host: ${{ inputs.to }}
-      env: { PARTNER: '${{ steps.cluster.self }}' }
+      env:
+        PARTNER: ${{ steps.cluster.self }}
       run: rabbitmqctl stop_app && rabbitmqctl join_cluster "$PARTNER" && rabbitmqctl start_app
     undo:
       - name: '${{ steps.new.self }}: leave the cluster'
         uses: host.run.change
         with:
-          host: ${{ inputs.to }}
-          env: { NODE: '${{ steps.new.self }}' }
+          env:
+            NODE: ${{ steps.new.self }}
           run: |
             rabbitmq-queues shrink "$NODE" --errors-only
             rabbitmqctl stop_app && rabbitmqctl reset && rabbitmqctl start_app
@@ -77,16 +77,17 @@ steps:
     name: '${{ steps.new.self }}: add a replica of every quorum queue'
     uses: host.run.change
     with:
-      { host: '${{ inputs.to }}', run: [rabbitmq-queues, grow, '${{ steps.new.self }}', all, --errors-only] }
+      run: [rabbitmq-queues, grow, '${{ steps.new.self }}', all, --errors-only]
 
   - name: '${{ steps.new.self }}: all replicas are complete'
     gate: host.run.read
     with:
-      host: ${{ inputs.to }}
       run: [rabbitmq-diagnostics, check_if_new_quorum_queue_replicas_have_finished_initial_sync]
     until: gate.exitCode == 0
     every: 2s
     timeout: 1h
+
+  - phase: Remove the old node
 
   - id: leave
     if: vars.old.reachable
@@ -95,20 +96,20 @@ steps:
         name: '${{ inputs.member }}: stop RabbitMQ on ${{ vars.old.host }} for good'
         uses: host.run.disrupt
         with:
-          cluster: ${{ inputs.cluster }}
           host: ${{ vars.old.host }}
           run: [systemctl, disable, --now, rabbitmq-server.service]
         undo:
           - name: '${{ inputs.member }}: start RabbitMQ on ${{ vars.old.host }}'
             uses: host.run.change
-            with: { host: '${{ vars.old.host }}', run: [systemctl, enable, --now, rabbitmq-server.service] }
+            with:
+              run: [systemctl, enable, --now, rabbitmq-server.service]
 
   - id: now
     name: find the node that is gone
     uses: rabbitmq.nodes
-    with: { host: '${{ inputs.to }}' }
 
-  - set: { gone: '${{ steps.now.all.filter(node, !(node in steps.now.running)) }}' }
+  - set:
+      gone: ${{ steps.now.all.filter(node, !(node in steps.now.running)) }}
 
   - name: only the old node is gone
     assert:
@@ -118,15 +119,16 @@ steps:
   - id: forget
     name: '${{ vars.gone[0] }}: remove it from the cluster'
     uses: host.run.change
-    with: { host: '${{ inputs.to }}', run: [rabbitmqctl, forget_cluster_node, '${{ vars.gone[0] }}'] }
+    with:
+      run: [rabbitmqctl, forget_cluster_node, '${{ vars.gone[0] }}']
     noReturn: the cluster no longer knows the old node
 
   - uses: inventory.move
-    with: { cluster: '${{ inputs.cluster }}', member: '${{ inputs.member }}', host: '${{ inputs.to }}' }
+    with:
+      member: ${{ inputs.member }}
 
   - name: all nodes are healthy
     gate: cluster.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
     until: gate.healthy
     every: 2s
     timeout: 5m

@@ -11,64 +11,55 @@ inputs:
   cluster: { type: cluster, description: The cluster to restart }
   soak: { type: duration, default: 5s, description: How long a node must stay healthy before the run goes on }
 
-cluster: ${{ inputs.cluster }}
-
-steps:
+checks:
   - id: before
     uses: cluster.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
-    onFailure: fail
-
+    else: Repair ${{ inputs.cluster }} first
   - name: the cluster can spare a node
-    onFailure: fail
     assert:
-      - that: steps.before.healthy
-        else: 'Repair ${{ inputs.cluster }} first: ${{ steps.before.problems.join("; ") }}'
       - that: steps.before.margin >= 1
-        else: '${{ inputs.cluster }} has too few nodes to restart one.'
+        else: ${{ inputs.cluster }} has too few nodes to restart one.
 
+steps:
   - id: nodes
     forEach: steps.before.members.sortedBy(m, m.name)
     as: node
+    with:
+      host: ${{ node.host }}
     steps:
       # After a restart, the replicas of a queue need a while to catch up.
       - name: '${{ node.name }}: RabbitMQ can do without it'
         gate: rabbitmq.spare
-        with: { host: '${{ node.host }}' }
         until: gate.spare
         every: 2s
         timeout: 10m
-        else: 'A queue would lose its quorum without ${{ node.name }}'
+        else: A queue would lose its quorum without ${{ node.name }}
 
       - id: drain
         name: '${{ node.name }}: hand over its queues and clients'
         uses: host.run.disrupt
         with:
-          cluster: ${{ inputs.cluster }}
-          host: ${{ node.host }}
           run: [rabbitmq-upgrade, drain]
         undo:
           - name: '${{ node.name }}: serve clients again'
             uses: host.run.change
-            with: { host: '${{ node.host }}', run: [rabbitmq-upgrade, revive] }
+            with:
+              run: [rabbitmq-upgrade, revive]
 
       - id: restart
         name: '${{ node.name }}: restart RabbitMQ'
         uses: host.run.disrupt
         with:
-          cluster: ${{ inputs.cluster }}
-          host: ${{ node.host }}
           run: [systemctl, restart, rabbitmq-server.service]
 
       - id: back
-        name: '${{ node.name }} serves clients again, and stays so'
+        name: ${{ node.name }} serves clients again, and stays so
         gate: cluster.inspect
-        with: { cluster: '${{ inputs.cluster }}' }
-        until: gate.members.exists(m, m.name == node.name && m.healthy)
+        until: gate.byName[node.name].healthy
         stable: ${{ inputs.soak }}
         every: 2s
         timeout: 10m
-        else: '${{ node.name }} does not serve clients after its restart'
+        else: ${{ node.name }} does not serve clients after its restart
 
 outputs:
-  restarted: '${{ steps.before.members.map(m, m.name) }}'
+  restarted: ${{ steps.before.members.map(m, m.name) }}
