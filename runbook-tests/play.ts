@@ -1,5 +1,5 @@
-import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
 import type { Json, Program } from '../dsl/program/program.ts'
+import { initialValues } from '../workflows/interpreter/initial-values.ts'
 import { interpret } from '../workflows/interpreter/interpreter.ts'
 import type { ActionCall, Notice, StepView, Waiting } from '../workflows/contract/ports.ts'
 import { describeEnd, type RunEnd } from '../workflows/interpreter/run-end.ts'
@@ -11,11 +11,14 @@ import {
   ScriptedPorts,
   TooManyCalls,
 } from './scripted-ports.ts'
+import { startOfTest, type TestInventory } from './test-inventory.ts'
 
 export interface Script {
   readonly inputs: Readonly<Record<string, unknown>>
   /** The answers of the file and those of the test. */
   readonly given: readonly [GivenSource, GivenSource]
+  /** The inventory of the file and that of the test. */
+  readonly inventories?: readonly TestInventory[]
   readonly decide: readonly ScriptedDecision[]
 }
 
@@ -39,18 +42,12 @@ const startMs = Date.UTC(2026, 0, 1)
 /** Runs a program with the real interpreter, but without side effects and without waiting. */
 export async function play(program: Program, script: Script, complete: CompleteOutput): Promise<PlayedRun> {
   const nothing = { calls: [], waits: [], notices: [], steps: [], outputs: {} }
-  const checked = checkInputs(program.inputs, script.inputs)
-  if (!checked.ok) {
-    const message = `The inputs are invalid; nothing was touched. ${inputProblemsText(checked.problems)}`
-    return { ...nothing, end: 'failed', message }
-  }
+  const start = startOfTest(program, script.inputs, script.inventories ?? [])
+  if ('refusal' in start) return { ...nothing, end: 'failed', message: start.refusal }
   const ports = new ScriptedPorts(new Answers(...script.given), script.decide, complete, startMs)
-  const run = {
-    id: `${program.name}-test`,
-    runbook: program.name,
-    startedAt: new Date(startMs).toISOString(),
-  }
-  const end = await endOf(interpret(program, { inputs: checked.value, run }, ports))
+  const run = { id: `${program.name}-test`, runbook: program.name }
+  const initial = initialValues({ ...start, by: 'tester' }, run, new Date(startMs).toISOString())
+  const end = await endOf(interpret(program, initial, ports))
   const { calls, waits, notices, view, unused } = ports
   const steps = view?.steps ?? []
   return { ...nothing, ...unusedDecision(unused), ...end, calls, waits, notices, steps }

@@ -1,7 +1,6 @@
 import { holds } from '../../dsl/expression/expression.ts'
-import { checkInputs } from '../../dsl/program/inputs.ts'
 import type { CallStep, EndStep, ForEachStep, Step } from '../../dsl/program/program.ts'
-import { enteredCallee, foreseenCallee, outputsOf } from '../interpreter/callee.ts'
+import { checkCallInputs, enteredCallee, foreseenCallee, outputsOf } from '../interpreter/callee.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import {
   contextOf,
@@ -251,7 +250,7 @@ export class Planner {
       const context =
         gap === undefined
           ? enteredCallee(step, here, this.#start.locked)
-          : { ...foreseenCallee(step, here), scope: here.scope.forCall(knownInputs(step, inputs)) }
+          : { ...foreseenCallee(step, here), scope: here.scope.forCall(knownInputs(step, inputs, here)) }
       callee = { ...inside(here), ...context, depth: here.depth + 1, doubts: new Doubts() }
     } catch (error) {
       if (!(error instanceof StepFailure)) throw error
@@ -286,9 +285,13 @@ function namedIn(step: Step): Step {
 const inside = (here: PlanContext): PlanContext => ({ ...here, depth: here.depth + 1 })
 
 /** Checks the inputs of a call that are known, and adds defaults. Throws `StepFailure` for invalid ones. */
-function knownInputs({ inputs }: CallStep, { known, missing }: ReturnType<typeof predictEach>): Values {
+function knownInputs(
+  { inputs }: CallStep,
+  { known, missing }: ReturnType<typeof predictEach>,
+  { scope }: PlanContext,
+): Values {
   const specs = Object.entries(inputs).filter(([name]) => !missing.includes(name))
-  const checked = checkInputs(Object.fromEntries(specs), known)
+  const checked = checkCallInputs(Object.fromEntries(specs), known, scope)
   if (checked.ok) return checked.value
   throw new StepFailure('refused', checked.problems.map(({ message }) => message).join('; '))
 }

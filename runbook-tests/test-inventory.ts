@@ -1,0 +1,82 @@
+import { z } from 'zod'
+import type { InventoryFacts } from '../dsl/inventory/inventory-facts.ts'
+import { inventorySchema } from '../dsl/inventory/inventory-schema.ts'
+import { keepInventory } from '../dsl/inventory/kept-inventory.ts'
+import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
+import type { Program } from '../dsl/program/program.ts'
+import { isPlainName, type SelectableHosts } from '../dsl/program/select-hosts.ts'
+import { mapValues, type Values } from '../dsl/util/json.ts'
+
+const { hosts, groups, clusters } = inventorySchema.shape
+const host = hosts.unwrap().valueType.pick({ address: true, labels: true, vars: true }).partial()
+const cluster = clusters.unwrap().valueType.pick({ members: true, labels: true, vars: true }).partial()
+
+export const testInventorySchema = z
+  .strictObject({
+    hosts: z.record(z.string(), host).describe('Hosts, each with what the runbook reads of it.').default({}),
+    groups,
+    clusters: z
+      .record(z.string(), cluster)
+      .describe('Clusters, each with what the runbook reads of it.')
+      .default({}),
+  })
+  .describe(
+    'The inventory for expressions and inputs of type hosts. Hosts of groups and clusters need no entry. A host, group or cluster of a test replaces that of the file.',
+  )
+  .optional()
+
+export type TestInventory = z.output<typeof testInventorySchema>
+
+type Start = { readonly inputs: Values; readonly inventory?: Values } | { readonly refusal: string }
+
+/** Checks the inputs of a test, and keeps what a run would keep of the inventories of its file and its own. */
+export function startOfTest(program: Program, given: unknown, inventories: readonly TestInventory[]): Start {
+  const written = inventories.filter((one) => one !== undefined)
+  const facts = written.length === 0 ? undefined : factsOf(written)
+  const checked = checkInputs(program.inputs, given, undefined, facts ?? hostsNamedIn(program, given))
+  if (!checked.ok)
+    return { refusal: `The inputs are invalid; nothing was touched. ${inputProblemsText(checked.problems)}` }
+  if (facts === undefined) return { inputs: checked.value }
+  const kept = keepInventory(program, checked.value, facts)
+  if (!kept.ok)
+    return { refusal: `The inventory does not fit; nothing was touched. ${kept.problems.join(' ')}` }
+  return { inputs: checked.value, ...(kept.inventory && { inventory: kept.inventory }) }
+}
+
+function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts {
+  const all = written.reduce((before, one) => ({
+    hosts: { ...before.hosts, ...one.hosts },
+    groups: { ...before.groups, ...one.groups },
+    clusters: { ...before.clusters, ...one.clusters },
+  }))
+  const named = [
+    ...Object.values(all.groups),
+    ...Object.values(all.clusters).map(({ members = {} }) => Object.values(members)),
+  ]
+  const every: typeof all.hosts = {
+    ...Object.fromEntries(named.flat().map((name) => [name, {}])),
+    ...all.hosts,
+  }
+  return {
+    hosts: mapValues(every, ({ address, labels = {}, vars = {} }) => ({
+      ...(address !== undefined && { address }),
+      labels,
+      vars,
+    })),
+    groups: all.groups,
+    clusters: mapValues(all.clusters, ({ members = {}, labels = {}, vars = {} }) => ({
+      members,
+      labels,
+      vars,
+    })),
+  }
+}
+
+/** Without an inventory, each plain name in an input is a host. */
+function hostsNamedIn({ inputs }: Program, given: unknown): SelectableHosts {
+  const checked = checkInputs(inputs, given)
+  const names = Object.entries(checked.ok ? checked.value : {}).flatMap(([name, terms]) =>
+    inputs[name]?.type === 'hosts' && Array.isArray(terms) ? terms.map(String).filter(isPlainName) : [],
+  )
+  return { hosts: Object.fromEntries(names.map((name) => [name, {}])) }
+}
