@@ -14,8 +14,7 @@ tests:
       changes:
         - etcd.backup: { cluster: demo }
         - etcd.member.add: { member: etcd-4, host: host-4, peerUrls: [] }
-        - etcd.config.write:
-            { member: etcd-4, from: host-1, host: host-4, initialCluster: all four, state: existing }
+        - etcd.config.write: { member: etcd-4, from: host-1, host: host-4, initialCluster: all four, state: existing }
         - service.enable: { host: host-4 }
         - service.join: { member: etcd-4, host: host-4 }
         - etcd.member.promote: { member: etcd-4, id: a4, maxLag: 100, patienceMs: 120000 }
@@ -36,15 +35,13 @@ tests:
     expect:
       includes:
         - etcd.member.plan: { change: expand, hosts: [host-4], names: [etcd-4], even: true }
-        - etcd.destination.check:
-            { member: etcd-2, host: host-4, joining: true, matching: true, without: [host-1] }
+        - etcd.destination.check: { member: etcd-2, host: host-4, joining: true, matching: true, without: [host-1] }
         - etcd.config.write: { from: host-2 }
       never: [etcd.backup]
 
   - name: a learner that an interrupted run added for this host does not count as down
     given:
-      before:
-        { members: [{}, {}, {}, { name: (not started a4), isLearner: true, host: '', peerHost: host-4 }] }
+      before: { members: [{}, {}, {}, { name: (not started a4), isLearner: true, host: '', peerHost: host-4 }] }
     expect: { never: [etcd.member.plan] }
 
   - name: members that held different data before may still do

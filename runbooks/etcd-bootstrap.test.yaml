@@ -20,14 +20,7 @@ tests:
         - etcd.bootstrap.prepare: { cluster: demo, version: '', user: '', pki: /etc/etcd/pki, pkiFrom: '' }
         - etcd.bootstrap.unit: { users: { host-1: etcd } }
         - etcd.config.write:
-            {
-              member: etcd-1,
-              host: host-1,
-              initialCluster: the list,
-              state: new,
-              token: t1,
-              settings: { a: first },
-            }
+            { member: etcd-1, host: host-1, initialCluster: the list, state: new, token: t1, settings: { a: first } }
         - firewall.ports: { planned: true }
         - service.enable: { host: host-1 }
         - service.enable: { host: spare }
@@ -39,8 +32,7 @@ tests:
         - kube.apiserver
         - prometheus.targets
       never: [etcd.bootstrap.dns]
-      outputs:
-        { leader: etcd-1, voters: 1, version: 3.6.16, agree: true, token: t1, initialCluster: the list }
+      outputs: { leader: etcd-1, voters: 1, version: 3.6.16, agree: true, token: t1, initialCluster: the list }
 
   - name: with DNS the records are checked, and the first configuration has no list of members
     inputs: { discovery: dns, domain: example.org, srvName: main }

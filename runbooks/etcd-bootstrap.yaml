@@ -4,16 +4,12 @@ name: etcd-bootstrap
 title: Make a new cluster on bare hosts
 situation: A new cluster
 description: |
-  The inventory describes the new cluster: its members, their hosts, and how etcd runs there. The run first
-  checks all hosts, spares included, and ends if one already runs etcd or has data. Then it installs on each
-  host what is missing: programs, user, data directory, certificates, unit, configuration and firewall rules.
-  All members start at once. The run never deletes existing data. Once clients have written to the new
-  cluster, it cannot be rolled back.
-
+  The inventory describes the new cluster: its members, their hosts, and how etcd runs there. The run first checks all
+  hosts, spares included, and ends if one already runs etcd or has data. Then it installs on each host what is missing:
+  programs, user, data directory, certificates, unit, configuration and firewall rules. All members start at once. The
+  run never deletes existing data. Once clients have written to the new cluster, it cannot be rolled back.
 inputs:
-  cluster:
-    type: cluster
-    description: The cluster to make, as the inventory describes it
+  cluster: { type: cluster, description: 'The cluster to make, as the inventory describes it' }
   version:
     type: string
     default: ''
@@ -24,18 +20,9 @@ inputs:
     values: [static, dns, service]
     default: static
     description: 'How the members find each other: static uses a list, dns uses SRV records, service uses another etcd'
-  domain:
-    type: string
-    default: ''
-    description: 'For dns: the domain with the SRV records'
-  srvName:
-    type: string
-    default: ''
-    description: 'For dns: the suffix of the service name in the records, if there is one'
-  registry:
-    type: string
-    default: ''
-    description: 'For service: the cluster in the inventory that serves as the discovery service'
+  domain: { type: string, default: '', description: 'For dns: the domain with the SRV records' }
+  srvName: { type: string, default: '', description: 'For dns: the suffix of the service name in the records, if any' }
+  registry: { type: string, default: '', description: 'For service: the cluster in the inventory that is the service' }
   certificates:
     type: string
     default: /etc/etcd/pki
@@ -44,141 +31,94 @@ inputs:
     type: string
     default: ''
     description: Directory on the worker's machine to copy the certificates from, with one subdirectory for each host
-  user:
-    type: string
-    default: ''
-    description: 'The user that runs etcd. Default: the user in the unit, or else etcd'
-  settings:
-    type: list
-    default: []
-    description: More settings for etcd, each as flag=value
-  stable:
-    type: duration
-    default: 10s
-    description: How long the new cluster must stay healthy before the run goes on
+  user: { type: string, default: '', description: 'The user that runs etcd. Default: that of the unit, or else etcd' }
+  settings: { type: list, default: [], description: 'More settings for etcd, each as flag=value' }
+  stable: { type: duration, default: 10s, description: How long the new cluster must stay healthy }
+with:
+  version: ${{ inputs.version }}
+  member: ${{ one.member }}
+  host: ${{ one.host }}
 
-cluster: ${{ inputs.cluster }}
-
-steps:
-  # A problem found here ends the run, because nothing was changed yet.
+checks:
   - id: plan
     uses: etcd.bootstrap.check
     with:
-      cluster: '${{ inputs.cluster }}'
-      version: '${{ inputs.version }}'
-      discovery: '${{ inputs.discovery }}'
-      domain: '${{ inputs.domain }}'
-      srvName: '${{ inputs.srvName }}'
-      registry: '${{ inputs.registry }}'
-      pki: '${{ inputs.certificates }}'
-      pkiFrom: '${{ inputs.certificatesFrom }}'
-      settings: '${{ inputs.settings }}'
-    onFailure: fail
-
-  - name: a new cluster can be made
-    onFailure: fail
-    assert:
-      - that: steps.plan.problems.size() == 0
-        else: "${{ inputs.cluster }} cannot be created: ${{ steps.plan.problems.join(' ') }}"
-
-  - id: records
-    name: DNS describes the cluster
+      version: ${{ inputs.version }}
+      discovery: ${{ inputs.discovery }}
+      domain: ${{ inputs.domain }}
+      srvName: ${{ inputs.srvName }}
+      registry: ${{ inputs.registry }}
+      pki: ${{ inputs.certificates }}
+      pkiFrom: ${{ inputs.certificatesFrom }}
+      settings: ${{ inputs.settings }}
+    else: ${{ inputs.cluster }} cannot be created
+  - id: dns
     if: inputs.discovery == "dns"
-    onFailure: fail
-    steps:
-      - id: dns
-        uses: etcd.bootstrap.dns
-        with:
-          cluster: '${{ inputs.cluster }}'
-          domain: '${{ inputs.domain }}'
-          srvName: '${{ inputs.srvName }}'
-        onFailure: fail
-      - name: the records name exactly the members
-        onFailure: fail
-        assert:
-          - that: steps.dns.problems.size() == 0
-            else: "The DNS records of ${{ inputs.domain }} do not match ${{ inputs.cluster }}: ${{ steps.dns.problems.join(' ') }}"
+    uses: etcd.bootstrap.dns
+    with:
+      domain: ${{ inputs.domain }}
+      srvName: ${{ inputs.srvName }}
+    else: The DNS records of ${{ inputs.domain }} do not match ${{ inputs.cluster }}
 
+steps:
+  - phase: Prepare the hosts
   - id: programs
     if: inputs.version != ""
     uses: etcd.binary.stage
     with:
-      cluster: '${{ inputs.cluster }}'
-      version: '${{ inputs.version }}'
-      hosts: '${{ steps.plan.hosts }}'
+      hosts: ${{ steps.plan.hosts }}
     timeout: 1h
-
   - id: hosts
     uses: etcd.bootstrap.prepare
     with:
-      cluster: '${{ inputs.cluster }}'
-      version: '${{ inputs.version }}'
-      user: '${{ inputs.user }}'
-      pki: '${{ inputs.certificates }}'
-      pkiFrom: '${{ inputs.certificatesFrom }}'
-
+      version: ${{ inputs.version }}
+      user: ${{ inputs.user }}
+      pki: ${{ inputs.certificates }}
+      pkiFrom: ${{ inputs.certificatesFrom }}
   - id: versions
-    name: every host's binDir is that version's
     if: inputs.version != ""
     forEach: steps.plan.hosts
     as: host
     maxParallel: 10
     steps:
       - uses: etcd.binary.switch
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}', version: '${{ inputs.version }}' }
-        undo:
-          - uses: etcd.binary.restore
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
-
+        with:
+          host: ${{ host }}
+        undo: etcd.binary.restore
   - id: units
     uses: etcd.bootstrap.unit
-    with: { cluster: '${{ inputs.cluster }}', users: '${{ steps.hosts.users }}' }
-    undo:
-      - uses: etcd.bootstrap.unit.remove
-        with: { cluster: '${{ inputs.cluster }}' }
-
+    with:
+      users: ${{ steps.hosts.users }}
+    undo: etcd.bootstrap.unit.remove
   - id: configurations
-    name: every member has its configuration
     forEach: steps.plan.members
     as: one
     maxParallel: 10
     steps:
-      - name: '${{ one.member }}: write the configuration on ${{ one.host }}'
-        uses: etcd.config.write
+      - uses: etcd.config.write
         with:
-          cluster: '${{ inputs.cluster }}'
-          member: '${{ one.member }}'
-          host: '${{ one.host }}'
           initialCluster: '${{ inputs.discovery == "static" ? steps.plan.initialCluster : "" }}'
           state: new
-          token: '${{ steps.plan.token }}'
-          settings: '${{ one.first }}'
-        undo:
-          - uses: etcd.config.restore
-            with: { cluster: '${{ inputs.cluster }}', host: '${{ one.host }}' }
-
+          token: ${{ steps.plan.token }}
+          settings: ${{ one.first }}
+        undo: etcd.config.restore
   - id: firewall
     uses: firewall.ports
-    with: { cluster: '${{ inputs.cluster }}', planned: true }
-
-  # The check needs the new firewall rules and the installed programs.
-  - id: network
+    with: { planned: true }
+  - id: network # The check needs the new firewall rules and the installed programs.
     uses: etcd.bootstrap.network
-    with: { cluster: '${{ inputs.cluster }}' }
-
   - name: every host reaches every other
     assert:
       - that: steps.network.problems.size() == 0
         else: "The members cannot reach each other: ${{ steps.network.problems.join(' ') }}"
 
+  - phase: Start the members
   - id: registered
     if: inputs.discovery == "service"
     uses: etcd.bootstrap.register
     with:
-      registry: '${{ inputs.registry }}'
-      cluster: '${{ inputs.cluster }}'
-      token: '${{ steps.plan.token }}'
-
+      registry: ${{ inputs.registry }}
+      token: ${{ steps.plan.token }}
   - id: allowed
     name: etcd may be started, and is after a reboot
     forEach: steps.plan.hosts
@@ -186,67 +126,49 @@ steps:
     maxParallel: 10
     steps:
       - uses: service.enable
-        with: { cluster: '${{ inputs.cluster }}', host: '${{ host }}' }
-
-  # The members start together, because a new cluster needs a quorum to come up.
-  - id: start
+        with:
+          host: ${{ host }}
+  - id: start # The members start together, because a new cluster needs a quorum to come up.
     uses: etcd.bootstrap.start
-    with: { cluster: '${{ inputs.cluster }}' }
-    undo:
-      - uses: etcd.bootstrap.stop
-        with: { cluster: '${{ inputs.cluster }}' }
-
+    undo: etcd.bootstrap.stop
   - id: healthy
-    name: '${{ inputs.cluster }} is healthy, and stays so'
+    name: ${{ inputs.cluster }} is healthy, and stays so
     gate: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
     until: >-
       gate.healthy && gate.problems.size() == 0 && gate.learners == 0 && gate.alarms.size() == 0 &&
       gate.voters == steps.plan.members.size()
     stable: ${{ inputs.stable }}
     every: 500ms
-    timeout: 5m
-
   - name: all members hold the same data
     gate: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
     until: gate.agree && gate.comparable
     every: 500ms
     timeout: 2m
 
-  # etcd ignores these settings while it has data. With the first ones, a member that loses its data would try
-  # to form a new cluster.
+  - phase: Note that the cluster exists
+  # etcd ignores these settings while it has data. With the first ones, a member that loses its data would try to form a
+  # new cluster.
   - id: settled
-    name: the configurations say that the cluster exists
     forEach: steps.plan.members
     as: one
     maxParallel: 10
     steps:
-      - name: '${{ one.member }}: note on ${{ one.host }} that the cluster exists'
-        uses: etcd.config.write
+      - uses: etcd.config.write
         with:
-          cluster: '${{ inputs.cluster }}'
-          member: '${{ one.member }}'
-          host: '${{ one.host }}'
-          initialCluster: '${{ steps.plan.initialCluster }}'
+          initialCluster: ${{ steps.plan.initialCluster }}
           state: existing
-          token: '${{ steps.plan.token }}'
-          settings: '${{ one.later }}'
-
+          token: ${{ steps.plan.token }}
+          settings: ${{ one.later }}
   - id: told
-    name: update everything that depends on the membership
     call: etcd-after-change
-    with: { cluster: '${{ inputs.cluster }}' }
-
   - id: after
     uses: etcd.inspect
-    with: { cluster: '${{ inputs.cluster }}' }
 
 outputs:
-  clusterId: '${{ steps.after.clusterId }}'
-  leader: '${{ steps.after.leader }}'
-  voters: '${{ steps.after.voters }}'
-  version: '${{ steps.after.version }}'
-  agree: '${{ steps.after.agree }}'
-  token: '${{ steps.plan.token }}'
-  initialCluster: '${{ steps.plan.initialCluster }}'
+  clusterId: ${{ steps.after.clusterId }}
+  leader: ${{ steps.after.leader }}
+  voters: ${{ steps.after.voters }}
+  version: ${{ steps.after.version }}
+  agree: ${{ steps.after.agree }}
+  token: ${{ steps.plan.token }}
+  initialCluster: ${{ steps.plan.initialCluster }}

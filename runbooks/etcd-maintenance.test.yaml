@@ -90,13 +90,8 @@ tests:
   - name: a member that fails after its turn holds the run before the next one
     given: { etcd.inspect: [{}, {}, {}, {}, healthy: false] }
     expect:
-      {
-        end: waiting,
-        message: after etcd-2 was defragmented,
-        changes: [etcd.backup, etcd.compact, etcd.defragment],
-      }
+      { end: waiting, message: after etcd-2 was defragmented, changes: [etcd.backup, etcd.compact, etcd.defragment] }
 
   - name: a compaction cannot be rolled back
     given: { etcd.defragment: { fails: no space } }
-    expect:
-      { end: waiting, waits: [{ at: rewritten, withheld: { rollback: A compaction cannot be undone } }] }
+    expect: { end: waiting, waits: [{ at: rewritten, withheld: { rollback: A compaction cannot be undone } }] }

@@ -24,8 +24,7 @@ tests:
         - haproxy.backends
         - kube.apiserver
         - prometheus.targets
-      outputs:
-        { member: etcd-4, id: a4, host: host-4, setAside: /data.aside, fenced: true, voters: 3, margin: 1 }
+      outputs: { member: etcd-4, id: a4, host: host-4, setAside: /data.aside, fenced: true, voters: 3, margin: 1 }
 
   - name: a failed member is fenced first, even if it leads and cannot hand over, and its alarm is lowered
     given:

@@ -18,8 +18,7 @@ tests:
     expect:
       includes:
         - etcd.member.plan: { change: replace, members: [etcd-3], hosts: [host-4], names: [''] }
-        - etcd.destination.check:
-            { member: etcd-1, host: host-4, joining: true, matching: true, replacing: false }
+        - etcd.destination.check: { member: etcd-1, host: host-4, joining: true, matching: true, replacing: false }
         - etcd.backup: { avoid: host-3 }
         - etcd.member.add: { member: etcd-4, host: host-4, peerUrls: [] }
         - etcd.member.promote
@@ -46,8 +45,7 @@ tests:
       etcd.member.plan: { steps: [{ name: etcd-4, failed: true }] }
       etcd.member.down: { sshReachable: false, answers: false }
     expect:
-      includes:
-        [etcd.destination.check: { without: [host-3] }, etcd.member.remove: { margin: 0 }, etcd.member.add]
+      includes: [etcd.destination.check: { without: [host-3] }, etcd.member.remove: { margin: 0 }, etcd.member.add]
       outputs: { setAside: '' }
 
   - name: on its own host a healthy member goes first, and the new one keeps its peer URLs

@@ -23,8 +23,7 @@ tests:
     expect:
       waits: [{ at: consent, message: 'Replace 1 members of demo (margin now: 1, lowest on the way: 1)' }]
       includes: [etcd.member.add: { member: etcd-4, host: host-4 }, etcd.member.remove: { member: etcd-3 }]
-      outputs:
-        { plan: the plan, lowestMargin: 1, members: [etcd-1, etcd-2, etcd-4], margin: 1, revision: 100 }
+      outputs: { plan: the plan, lowestMargin: 1, members: [etcd-1, etcd-2, etcd-4], margin: 1, revision: 100 }
 
   - name: all failed members are removed before the first new one is added
     inputs: { members: [etcd-4, etcd-5], hosts: [host-6, host-5], acknowledgeUnreachable: [host-4] }
@@ -39,13 +38,11 @@ tests:
         steps:
           - { member: etcd-4, name: six, from: host-4, host: host-6, failed: true }
           - { member: etcd-5, name: five, from: host-5, host: host-5, failed: true }
-      etcd.member.down:
-        [{ sshReachable: false, answers: false }, {}, { sshReachable: false, answers: false }, {}]
+      etcd.member.down: [{ sshReachable: false, answers: false }, {}, { sshReachable: false, answers: false }, {}]
       etcd.member.add: [id: a6, id: a5]
     expect:
       includes:
-        - etcd.destination.check:
-            { member: etcd-1, host: host-6, replacing: false, without: [host-4, host-5] }
+        - etcd.destination.check: { member: etcd-1, host: host-6, replacing: false, without: [host-4, host-5] }
         - etcd.destination.check: { host: host-5, replacing: true }
         - etcd.member.remove: { member: etcd-4, margin: 0 }
         - etcd.member.remove: { member: etcd-5, margin: 0 }

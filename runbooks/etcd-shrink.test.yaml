@@ -27,14 +27,12 @@ tests:
         - etcd.member.remove: { member: etcd-5, margin: 0 }
         - inventory.remove: { member: etcd-5 }
         - etcd.member.remove: { member: etcd-4, margin: 0 }
-      outputs:
-        { plan: the plan, removed: [etcd-5, etcd-4], members: [etcd-1, etcd-2, etcd-3], voters: 3, margin: 1 }
+      outputs: { plan: the plan, removed: [etcd-5, etcd-4], members: [etcd-1, etcd-2, etcd-3], voters: 3, margin: 1 }
 
   - name: a confirmation holds only for its host
     inputs: { acknowledgeUnreachable: [host-5] }
     given:
-      etcd.member.down:
-        [{ sshReachable: false, answers: false }, {}, { sshReachable: false, answers: false }, {}]
+      etcd.member.down: [{ sshReachable: false, answers: false }, {}, { sshReachable: false, answers: false }, {}]
     expect: { includes: [service.stop: { host: host-4 }], never: [service.stop: { host: host-5 }] }
 
   - name: a plan that a person rejects
@@ -68,12 +66,7 @@ tests:
 
   - name: a second removal that fails holds the run
     given: { etcd.member.remove: [{}, refused: no quorum] }
-    expect:
-      {
-        end: waiting,
-        waits: [{ at: remove, failure: no quorum }],
-        never: [inventory.remove: { member: etcd-4 }],
-      }
+    expect: { end: waiting, waits: [{ at: remove, failure: no quorum }], never: [inventory.remove: { member: etcd-4 }] }
 
   - name: different data at the end holds the run
     given: { after: { agree: false } }
