@@ -176,7 +176,7 @@ describe('a plan changes nothing, and', () => {
     if (process.env['SHOW_PLANS'] !== undefined) process.stderr.write(`\n${currentDetails}\n`)
     const lines = currentDetails.split('\n')
     expect(lines).toContain('It could run now.')
-    expect(lines).toContain('  - ▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
+    expect(lines).toContain('- \u2003▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
     // Commands would bury the steps. The result has them.
     expect(currentDetails).not.toContain('sh -c')
     expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')

@@ -203,6 +203,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     await sh(survivor, 'chown nobody /var/lib/etcd')
     await api(survivor).ask('POST', configMaps, { metadata: { name: 'last' } })
     await world.lab.kill('h4')
+    await untilLeaderless(world)
     const inputs = { cluster: 'demo', way: 'survivor', acknowledgeUnreachable: ['h4'], stable: '1s' }
     const run = await world.start('kubernetes-restore', inputs)
     await approve(run)
