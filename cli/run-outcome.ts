@@ -22,6 +22,7 @@ export function runJson(run: RunSnapshot): object {
     open,
     by,
     cluster,
+    lock: run.lock,
     link,
     started: time(startedMs),
     ended: endedMs === undefined ? undefined : time(endedMs),

@@ -28,8 +28,11 @@ export function readPlan(text: string, file: string): PlanFile {
     throw new Rejected(
       `The run planned in ${file} would be refused: ${plan.verdict.why} Nothing was started.`,
     )
-  const { fingerprint } = plan
-  return { plan, pin: { sha256, ...(fingerprint !== undefined && { fingerprint }) } }
+  const { fingerprint, lock } = plan
+  return {
+    plan,
+    pin: { sha256, ...(fingerprint !== undefined && { fingerprint }), ...(lock && { lock: lock.digest }) },
+  }
 }
 
 const fileShape = z.looseObject({

@@ -27,6 +27,8 @@ export interface RunSummary {
   /** Somebody terminated it in Temporal. Its phase is `failed`. */
   readonly terminated?: true
   readonly cluster?: string
+  /** What a run without a cluster locks, for people. */
+  readonly lock?: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly link?: string
 }
@@ -203,6 +205,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     ...(closeTime !== undefined && { endedMs: closeTime.getTime() }),
     ...(typeof by === 'string' ? { by } : {}),
     ...(cluster !== undefined && { cluster }),
+    ...(typeof memo?.['lock'] === 'string' && { lock: memo['lock'] }),
     ...(phase !== undefined && { phase }),
     ...(status.name === 'TERMINATED' && { terminated: true }),
   }

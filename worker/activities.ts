@@ -42,7 +42,7 @@ import type {
 import { readPastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
 import { findLockHolder, whyUnlocked } from './holder.ts'
-import { readHostLocks } from './host-locks.ts'
+import { readHostLocks, readLockedHosts } from './host-locks.ts'
 import { notifyChannels } from './notify.ts'
 import { preflight } from './preflight.ts'
 import { recordEvidence } from './put-on-record.ts'
@@ -136,7 +136,8 @@ function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Contex
     ...(timeoutMs !== undefined && { timeoutMs }),
     signal: context.cancellationSignal,
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
-    whyUnlocked: (cluster, signal) => whyUnlocked(client, { lock: { cluster }, run }, signal),
+    whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
+    lockedHosts: (signal) => readLockedHosts(client, run, signal),
     callExternalActivity: (call, signal) => runElsewhere(client, taskQueue, call, signal),
   }
 }

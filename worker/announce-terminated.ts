@@ -1,3 +1,4 @@
+import { lockLabel } from '../dsl/program/lock.ts'
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { RunRow } from '../audit/record/store.ts'
 import { type Recovery, recoveryLines } from '../dsl/inventory/recovery.ts'
@@ -21,13 +22,14 @@ export async function announceTerminated(
   if (began === undefined || (ended?.outcome !== 'terminated' && ended?.outcome !== 'timedOut')) return
   if (Date.now() - ended.endedMs > newsMs) return
   const { runbook, hash, cluster, title, by } = began
+  const locked = cluster ?? (began.lock && lockLabel(began.lock))
   const recovery = began.recovers && (await readRecovery())
   const request: NotifyRequest = {
     run: { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) },
     event: 'failed',
     name: 'end',
     step: '',
-    text: `${title}${cluster === undefined ? '' : ` (${cluster})`}: terminated, started by ${by}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
+    text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${by}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
   }
   await client.workflow
     .start<ElsewhereWorkflow>('quorateActivity', {

@@ -15,10 +15,11 @@ import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../w
 import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../workflows/contract/notices.ts'
 import type { Channels } from './channels.ts'
-import { readPlanPin } from './plan-pin.ts'
+import { checkStart } from './check-start.ts'
+import { readPlanPin, requireSameLock } from './plan-pin.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
-import { recordBeginning } from './put-on-record.ts'
+import { recordBeginning, recordPlan } from './put-on-record.ts'
 
 export interface BeginOptions {
   readonly catalogue: Catalogue
@@ -50,13 +51,23 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
+  const begun = await withContext(loaded, request, options)
   const run: LoadedRun = {
-    ...(await withContext(loaded, request, options)),
+    ...begun,
+    ...(await checkStart(begun, request.run.id, { ...options, inventory })),
     ...probe,
     ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
     ...(planId !== undefined && { plan: await readPlanPin(options.client, planId, loaded) }),
   }
-  return recordBeginning(isChecked ? { ...run, preflight: true } : run, request, environment)
+  const pin = run.plan ?? request.plan
+  if (pin?.lock !== undefined) requireSameLock(pin, run)
+  const recorded = await recordBeginning(
+    isChecked || run.lock ? { ...run, preflight: true } : run,
+    request,
+    environment,
+  )
+  if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
+  return recorded
 }
 
 /** Gives the links of the catalogue new IDs. A run does not depend on that. */

@@ -7,7 +7,8 @@ import { suggest } from '../dsl/util/near.ts'
 import type { Json, Program } from '../dsl/program/program.ts'
 import { selectClusters } from '../dsl/inventory/select-clusters.ts'
 import type { FleetLoaded } from '../workflows/contract/run-api.ts'
-import { type Loaded, loadRunbook } from './load.ts'
+import { compiledOnce, type Loaded, loadRunbook } from './load.ts'
+import { readRunbooks } from './runbooks.ts'
 
 export interface FleetOptions {
   readonly input: Json
@@ -25,13 +26,13 @@ export async function loadFleet(
 ): Promise<Omit<FleetLoaded, 'loaded'> & { readonly loaded: Loaded }> {
   const request = requestIn(options.input)
   const { runbook, inputs = {}, atOnce = 1 } = request
+  refuseUnfit(compiledOnce(runbook, await readRunbooks(options.directories), options.catalogue).program)
   const clusters = inOrder(request, options.inventory)
   const problems: string[] = []
   let first: Loaded | undefined
   for (const cluster of clusters) {
     try {
       const loaded = await loadRunbook({ ...options, runbook, inputs: { ...inputs, cluster } })
-      refuseUnfit(loaded.program)
       first ??= loaded
     } catch (error) {
       if (!(error instanceof InputError)) throw error
@@ -94,9 +95,13 @@ function inOrder({ clusters, canary }: Request, inventory: Inventory): readonly 
 }
 
 /** Throws `InputError` if a runbook cannot run on several clusters. */
-function refuseUnfit({ name, inputs, quorum }: Program): void {
+function refuseUnfit({ name, inputs, quorum, cluster, lock, effect }: Program): void {
   if (inputs['cluster']?.type !== 'cluster')
     throw new InputError(`${name} has no input "cluster", so it cannot run on a fleet.`)
+  if (cluster === undefined && (lock !== undefined || effect !== 'read'))
+    throw new InputError(
+      `${name} locks no cluster, so it cannot run on a fleet. Start it with \`quorate run\`.`,
+    )
   if (quorum === 'lost')
     throw new InputError(`${name} is for a cluster that has lost its quorum. Run it on that cluster only.`)
 }

@@ -52,7 +52,10 @@ export async function whyUnlocked(
   return `${run || 'The caller'} does not hold the lock of ${'place' in lock ? 'its hosts' : lockLabel(lock)}; ${now}. Start a new run after you have found out why.`
 }
 
-async function untilAnswered<Answer>(ask: () => Promise<Answer>, signal: AbortSignal): Promise<Answer> {
+export async function untilAnswered<Answer>(
+  ask: () => Promise<Answer>,
+  signal: AbortSignal,
+): Promise<Answer> {
   for (;;) {
     try {
       return await ask()

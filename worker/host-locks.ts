@@ -1,15 +1,21 @@
 import { createHash } from 'node:crypto'
 import type { Client } from '@temporalio/client'
-import { hostLockPlaces } from '../dsl/program/lock.ts'
+import { hostLockPlaces, type RunLock } from '../dsl/program/lock.ts'
 import type { HostLocks, HostLocksRequest, LockHolder, LockMemo } from '../workflows/contract/lock.ts'
-import { holderOf, openLock } from './holder.ts'
+import { holderOf, openLock, untilAnswered } from './holder.ts'
 
 /** Reads the locks of hosts. `workflows/run/host-lock.ts` explains their places. */
 
 const places = Array.from({ length: hostLockPlaces }, (_, index) => index + 1)
 
-const readPlace = async (client: Client, place: number): Promise<LockMemo | undefined> =>
-  (await openLock(client, { place }))?.memo
+/** The run that each place had when this worker last read it. It only says where to look first. */
+const lastSeen = new Map<number, string | undefined>()
+
+async function readPlace(client: Client, place: number): Promise<LockMemo | undefined> {
+  const lock = await openLock(client, { place })
+  lastSeen.set(place, lock?.memo.run)
+  return lock?.memo
+}
 
 /** Finds a run that keeps this one from its hosts or their clusters, and a place for this one. */
 export async function readHostLocks(client: Client, request: HostLocksRequest): Promise<HostLocks> {
@@ -46,4 +52,24 @@ async function findClusterHolder(
   )
   const first = all.find(({ lock }) => lock !== undefined)
   return first?.lock && holderOf(client, { cluster: first.cluster }, first.lock.memo)
+}
+
+/**
+ * Returns the hosts that a run has locked now, or undefined if it has no place. Retries until the signal aborts while
+ * the server does not answer.
+ */
+export async function readLockedHosts(
+  client: Client,
+  run: string,
+  signal: AbortSignal,
+): Promise<RunLock | undefined> {
+  for (const asked of [places.filter((place) => lastSeen.get(place) === run), places]) {
+    const memos = await untilAnswered(
+      () => Promise.all(asked.map((place) => readPlace(client, place))),
+      signal,
+    )
+    const own = memos.find((memo) => memo?.run === run)
+    if (own) return { hosts: own.hosts ?? [], clusters: own.clusters ?? [] }
+  }
+  return undefined
 }

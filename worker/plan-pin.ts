@@ -3,7 +3,7 @@ import { type Client, WorkflowNotFoundError } from '@temporalio/client'
 import { InputError } from '../activities/common/failure.ts'
 import { canonicalText } from '../dsl/util/canonical.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
-import type { PlanPin } from '../workflows/contract/run-api.ts'
+import type { LoadedRun, PlanPin } from '../workflows/contract/run-api.ts'
 import type { Loaded } from './load.ts'
 
 /** Returns the pin of the plan with this workflow ID. Throws `InputError` unless it is a plan of the same run. */
@@ -26,9 +26,18 @@ export async function readPlanPin(
     throw refused('read other values from the inventory than it has now')
   if (plan.verdict.kind === 'refused')
     throw refused(`says that the run would be refused: ${plan.verdict.why.replace(/\.$/, '')}`)
-  const { fingerprint } = plan
+  const { fingerprint, lock } = plan
   return {
     sha256: createHash('sha256').update(canonicalText(plan)).digest('hex'),
     ...(fingerprint && { fingerprint }),
+    ...(lock && { lock: lock.digest }),
   }
+}
+
+/** Throws `InputError` if a run without a cluster would act on other hosts than its plan, as after a change of labels. */
+export function requireSameLock(pin: PlanPin, { lock }: Pick<LoadedRun, 'lock'>): void {
+  if (pin.lock === lock?.digest) return
+  throw new InputError(
+    'The hosts or the inputs of the run are not as they were planned, because the inventory has changed. Nothing was touched. Make a new plan (`quorate plan`) and check what is different.',
+  )
 }

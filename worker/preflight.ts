@@ -5,11 +5,14 @@ import type { Environment } from '../activities/engine/action/environment.ts'
 import { unrecorded } from '../activities/engine/action/record.ts'
 import { executeAction } from '../activities/engine/execute/execute.ts'
 import { findUnmetPreconditions } from '../activities/engine/execute/preflight.ts'
+import { type HostOwners, whyOutsideLock } from '../dsl/inventory/lock-rules.ts'
 import type { PlanPorts } from '../workflows/contract/plan.ts'
 import type { UnmetPrecondition } from '../workflows/contract/ports.ts'
-import type { PreflightRequest } from '../workflows/contract/preflight.ts'
+import type { PreflightRequest, UpcomingChange } from '../workflows/contract/preflight.ts'
 import { StepFailure } from '../workflows/interpreter/failure.ts'
 import { findUpcomingChanges } from '../workflows/plan/upcoming-changes.ts'
+import { whyNoHost } from './check-names.ts'
+import { namedInputsOf, textsIn } from './named-inputs.ts'
 
 interface Options {
   readonly catalogue: ReadonlyMap<string, Action>
@@ -38,5 +41,29 @@ export async function preflight(
     )
   }
   const changes = await findUpcomingChanges(request, read)
-  return findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
+  const outside = outsideLock(changes, request, catalogue, await environment.inventory())
+  if (outside.some(({ optional }) => !optional)) return outside
+  const unmet = await findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
+  return [...(optionalToo ? outside : []), ...unmet]
+}
+
+/** The start of the run has checked the hosts that were known then. These may come from what the run has read since. */
+function outsideLock(
+  changes: readonly UpcomingChange[],
+  { lock }: PreflightRequest,
+  catalogue: Options['catalogue'],
+  inventory: HostOwners,
+): readonly UnmetPrecondition[] {
+  if (lock === undefined) return []
+  return changes.flatMap(({ step, summary, optional, action: name = '', with: given }) => {
+    const action = catalogue.get(name)
+    if (action === undefined) return []
+    const hosts = namedInputsOf(action).flatMap(([input, kind]) =>
+      kind === 'host' ? textsIn(given[input]) : [],
+    )
+    const why =
+      hosts.map((host) => whyNoHost(inventory, host)).find((one) => one !== undefined) ??
+      whyOutsideLock({ name, effect: action.effect, with: given }, lock, inventory)
+    return why === undefined ? [] : [{ step, summary, optional, why }]
+  })
 }

@@ -1,7 +1,7 @@
 import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../activities/engine/action/record.ts'
 import { programText, runBegan, evidenceEvent } from '../audit/record/from-run.ts'
-import type { EvidenceRequest, LoadedRun, LoadRequest } from '../workflows/contract/run-api.ts'
+import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../workflows/contract/run-api.ts'
 
 /** Records the questions and decisions of a run. */
 export async function recordEvidence(
@@ -30,4 +30,15 @@ export async function recordBeginning(
     // The first step reports the error.
   }
   return loaded
+}
+
+/** Records the plan that a run without a cluster carries out. */
+export async function recordPlan(
+  { sha256, lock = '' }: PlanPin,
+  { run }: Pick<LoadRequest, 'run'>,
+  { record }: { readonly record: RecordPort },
+): Promise<void> {
+  const data = { plan: sha256, fingerprint: { lock } }
+  const at = new Date().toISOString()
+  await record.append([{ run: run.key, workflow: run.id, id: 'run.planned', at, name: 'run.planned', data }])
 }

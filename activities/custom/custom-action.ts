@@ -16,7 +16,21 @@ import { inventoryVariables } from './inventory-variables.ts'
 
 /** Makes an action of the catalogue from one that users describe in a file. */
 export function actionFrom(own: OwnAction): Action {
-  return { ...own.spec, example: {}, prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))) }
+  return {
+    ...own.spec,
+    example: {},
+    names: namesIn(own),
+    prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))),
+  }
+}
+
+/** Any other input may mean something outside the inventory, whatever it is called. */
+function namesIn({ on, secrets, spec: { effect } }: OwnAction): NonNullable<Action['names']> {
+  return {
+    ...((on === 'host' || effect === 'disrupt') && { host: 'host' }),
+    ...(effect === 'disrupt' && { cluster: 'cluster' }),
+    ...Object.fromEntries(secrets.map((name) => [name, 'secret'])),
+  }
 }
 
 /** Checks the inputs and adds defaults. Throws `InputError`. */
@@ -36,11 +50,11 @@ function inputsOf({ spec }: OwnAction, raw: Json): Values {
 }
 
 function prepared(own: OwnAction, inputs: Values): PreparedAction {
-  const [cluster, host] = [inputs['cluster'], inputs['host']].map(String)
+  const [cluster, host] = [asText(inputs['cluster'] ?? ''), asText(inputs['host'] ?? '')]
   return {
     run: (context) => perform(own, inputs, context),
     oneChange: true,
-    ...(own.spec.effect === 'disrupt' && { disrupts: { cluster: cluster ?? '', host: host ?? '' } }),
+    ...(own.spec.effect === 'disrupt' && cluster !== '' && { disrupts: { cluster, host } }),
   }
 }
 

@@ -53,11 +53,14 @@ export const hostRunChange = defineAction({
 export const hostRunDisrupt = defineAction({
   name: 'host.run.disrupt',
   title: 'run a command that takes the member out of service',
-  doc: 'Runs a command of your own that takes the member on a host out of service, such as a reboot. The guard first checks that the cluster keeps its quorum without this member. Otherwise it is like host.run.change.',
+  doc: 'Runs a command of your own that takes a host out of service, such as a reboot. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Otherwise it is like host.run.change.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster whose member goes out of service'),
+    cluster: z
+      .string()
+      .optional()
+      .describe('The cluster whose member goes out of service; default: that of the runbook, if it has one'),
     ...commandInput,
     ...unless,
   }),
@@ -67,7 +70,7 @@ export const hostRunDisrupt = defineAction({
   example: { cluster: 'demo', host: 'host-1', run: ['systemctl', 'restart', 'containerd.service'] },
   timeoutMs: longMs,
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
-  disrupts: ({ cluster, host }) => ({ cluster, host }),
+  disrupts: ({ cluster, host }) => (cluster ? { cluster, host } : undefined),
   probe: async ({ unless: run, ...asked }, context) =>
     run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
   run: async (asked, context) => runChanging(await prepareCommand(asked), context),

@@ -135,6 +135,11 @@ export interface RunBegan {
   readonly by: string
   readonly reason?: string
   readonly cluster?: string
+  readonly lock?: {
+    readonly name?: string
+    readonly hosts?: readonly string[]
+    readonly clusters?: readonly string[]
+  }
   readonly policy?: Json
   readonly recovers?: true
 }

@@ -51,6 +51,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       reason: 'the reason given',
       recovers: '`true` if the runbook may recover a cluster',
       cluster: 'the cluster whose lock the run holds',
+      lock: 'what a run without a cluster locks: `name`, or `hosts` with their `clusters`',
       policy: 'the policy at the start of the run: who may decide',
     },
   },
@@ -76,8 +77,11 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
   },
   'run.cancelAsked': { when: 'Somebody cancelled the run in Temporal.', data: evidence },
   'run.planned': {
-    when: 'The run carries out a plan and has compared the cluster with it. Written before the first step.',
-    data: { plan: 'sha256 of the plan', fingerprint: 'the state of the cluster' },
+    when: 'The run carries out a plan and has compared the cluster, or its hosts, with it. Written before the first step.',
+    data: {
+      plan: 'sha256 of the plan',
+      fingerprint: 'the state of the cluster, or the digest of the `lock`',
+    },
   },
   'run.measured': {
     when: 'The availability probe of the run ended.',

@@ -15,7 +15,7 @@ type RunRef = Pick<RunIdentity, 'id' | 'key'>
 
 export interface RunStart {
   readonly whose: RunRef
-  readonly loaded: Pick<LoadedRun, 'program' | 'inputs' | 'hash' | 'by' | 'policy' | 'recovers'>
+  readonly loaded: Pick<LoadedRun, 'program' | 'inputs' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock'>
   /** Digest of the blob with `programText`. */
   readonly program: string
   readonly at: string
@@ -31,6 +31,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
   const { inputs, hash, by, policy } = loaded
   const { name: runbook, title } = loaded.program
   const cluster = clusterOf(loaded)
+  const { digest: _digest, ...lock } = loaded.lock ?? {}
   return {
     run: whose.key,
     workflow: whose.id,
@@ -46,6 +47,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       by,
       ...(reason === undefined || reason === '' ? {} : { reason }),
       ...(cluster !== undefined && { cluster }),
+      ...(loaded.lock && { lock }),
       ...(policy !== undefined && { policy: asJson(policy) }),
       ...(loaded.recovers && { recovers: true }),
     },

@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent, EventData, Output } from '../record/event.ts'
@@ -18,7 +19,7 @@ function sentence(event: AuditEvent): string {
   const action = event.summary === undefined ? (event.action ?? 'the action') : `“${event.summary}”`
   switch (event.name) {
     case 'run.began': {
-      const { runbook, by, cluster, reason } = event.data
+      const { runbook, by, lock, cluster = lock && lockLabel(lock), reason } = event.data
       return `${by} started ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${after(reason)}`
     }
     case 'run.refused': {

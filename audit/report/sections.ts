@@ -48,7 +48,7 @@ export const titleOf = ({ answer: { title, runbook, workflow, cluster } }: Repor
   `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
 
 function requestSection({ answer }: Report): Section {
-  const { by, runbook, cluster, hash, inputs, outputs, plan } = answer
+  const { by, runbook, cluster, lock, hash, inputs, outputs, plan } = answer
   return {
     id: 'inputs',
     title: 'Inputs and outputs',
@@ -56,6 +56,8 @@ function requestSection({ answer }: Report): Section {
       terms(
         ['Started by', by],
         ['Cluster', cluster],
+        ['Lock', lock?.name ?? lock?.hosts?.join(', ')],
+        ['Locked clusters', lock?.clusters?.join(', ') || undefined],
         ['Runbook', runbook],
         ['Definition', hash && code(`sha256:${hash}`)],
         ['Plan', code(plan)],

@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import { lossWording, recoveryFacts, type Wording, wordingText } from '../../dsl/inventory/recovery.ts'
 import { nowText } from './cluster.ts'
@@ -32,6 +33,7 @@ export function summarySection(report: Report): Section {
         [
           phrase`${by ?? own('An unknown person')} started “${title ?? runbook ?? workflow}”`,
           cluster && phrase` on ${cluster}`,
+          answer.lock && phrase` on ${lockLabel(answer.lock)}`,
           phrase` at ${time(startedMs)}. `,
           outcome === 'open'
             ? phrase`The last event on record came ${duration} later.`

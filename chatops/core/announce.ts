@@ -1,3 +1,4 @@
+import { clusterToAllow } from '../../dsl/policy/chat-policy.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeRun, listRuns, type RunSummary } from '../../client/run.ts'
 import { fits } from '../../dsl/util/wildcard.ts'
@@ -74,10 +75,9 @@ async function announce(
   follower.shown(run)
 }
 
-async function isNews(
-  { files }: GatewayParts,
-  { cluster, phase, runbook, by = '' }: RunSummary,
-): Promise<boolean> {
+async function isNews({ files }: GatewayParts, run: RunSummary): Promise<boolean> {
+  const { phase, runbook, by = '' } = run
+  const cluster = clusterToAllow(run)
   const grants = Object.values((await files.policy()).chat ?? {}).filter(({ may }) => may.includes('look'))
   if (!grants.some(({ clusters }) => cluster === undefined || clusters.some((one) => fits(one, cluster))))
     return false

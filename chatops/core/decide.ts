@@ -1,3 +1,4 @@
+import { clusterToAllow } from '../../dsl/policy/chat-policy.ts'
 import { createHash } from 'node:crypto'
 import { withIdentity } from '../../client/connection.ts'
 import { cancelRun, decide } from '../../client/decide.ts'
@@ -87,7 +88,8 @@ export async function findAllowedRun(
     connection,
     await findRun(connection, named ?? follower.runIn(caller.event.place)),
   )
-  const clusters = run.cluster === undefined ? [] : [run.cluster]
+  const cluster = clusterToAllow(run)
+  const clusters = cluster === undefined ? [] : [cluster]
   return (await checkAllowed(gateway, caller, ability, clusters)) ? run : undefined
 }
 

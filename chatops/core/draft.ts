@@ -1,3 +1,4 @@
+import { outsideClusters } from '../../dsl/policy/chat-policy.ts'
 import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
@@ -172,7 +173,12 @@ async function planOrStart(
   const clusters = clustersOf(program, inputs)
   if (!(await checkAllowed(gateway, caller, request.kind, clusters))) return
   if (request.kind === 'plan' || program.effect !== 'read')
-    return offerPlan(gateway, caller, request, clusters[0])
+    return offerPlan(
+      gateway,
+      caller,
+      request,
+      clusters.find((name) => name !== outsideClusters),
+    )
   const status = await reply(gateway, event, `⏳ ${program.title} …`, 'status')
   await startAndFollow(gateway, { request, key: event.id, status, inputs: request.inputs, looks: true })
 }

@@ -1,7 +1,7 @@
 import { brokenText } from './gateway-files.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
-import { clustersInChat } from '../../dsl/policy/chat-policy.ts'
+import { clustersInChat, clusterToAllow } from '../../dsl/policy/chat-policy.ts'
 import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
@@ -22,9 +22,10 @@ const MOST_RUNS = 15
 export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
   if (!(await checkAllowed(gateway, caller, 'look', cluster === undefined ? [] : [cluster]))) return
   const mayLook = clustersInChat(await gateway.files.policy(), caller.operator, 'look')
-  const found = (await listRuns(gateway.connection, { limit: 200 })).filter((run) =>
-    cluster === undefined ? run.cluster === undefined || mayLook(run.cluster) : run.cluster === cluster,
-  )
+  const found = (await listRuns(gateway.connection, { limit: 200 })).filter((run) => {
+    const needed = clusterToAllow(run)
+    return cluster === undefined ? needed === undefined || mayLook(needed) : run.cluster === cluster
+  })
   const of = cluster === undefined ? '' : ` of ${cluster}`
   const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
   await reply(gateway, caller.event, found.length === 0 ? `There are no runs${of}.` : { lines })

@@ -1,5 +1,5 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { whyNotInChat } from '../../dsl/policy/chat-policy.ts'
+import { clusterToAllow, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
 import { mayDecide } from '../../dsl/policy/deciders.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 
@@ -8,8 +8,10 @@ const MOST_MENTIONS = 20
 /** The enrolled accounts that may decide on a run's cluster. While it waits, those that may give its first answer. */
 export async function findDeciders(
   { store, files, platform }: GatewayParts,
-  { cluster, status, open }: RunSnapshot,
+  run: RunSnapshot,
 ): Promise<readonly string[]> {
+  const { status, open } = run
+  const cluster = clusterToAllow(run)
   // A broken policy must not keep a question from being shown.
   const policy = await files.policy().catch(() => undefined)
   const { offers: [first] = [], deciders = {} } = (open ? status?.view.waiting : undefined) ?? {}

@@ -3,6 +3,7 @@ import { planText, readPlan } from '../../client/plan-file.ts'
 import { planRun } from '../../client/plan-run.ts'
 import { startRun } from '../../client/start-run.ts'
 import { render } from '../../dsl/expression/expression.ts'
+import { outsideClusters } from '../../dsl/policy/chat-policy.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { PlanOffer, RunRequest } from './collections.ts'
@@ -108,15 +109,19 @@ export const findOffer = (
     )
   })?.key
 
-/** The clusters that a run with these inputs concerns: the one it locks, and all that its inputs name. */
+/**
+ * The clusters that a run with these inputs concerns: the one it locks, and all that its inputs name. For a run
+ * with another lock, `outsideClusters` comes last.
+ */
 export function clustersOf(
-  { cluster, inputs: specs }: Program,
+  { cluster, lock, effect, inputs: specs }: Program,
   inputs: Readonly<Record<string, Json>>,
 ): readonly string[] {
   const locked = cluster === undefined ? null : render(cluster, { inputs, vars: {}, steps: {} })
   const given = Object.entries(specs).map(([name, { type }]) => (type === 'cluster' ? inputs[name] : null))
   return [
     ...new Set([locked, ...given].flatMap((name) => (typeof name === 'string' && name !== '' ? [name] : []))),
+    ...(cluster === undefined && (lock !== undefined || effect !== 'read') ? [outsideClusters] : []),
   ]
 }
 

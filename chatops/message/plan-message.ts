@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedStep } from '../../workflows/contract/plan.ts'
@@ -14,7 +15,7 @@ export function planMessage(plan: Plan, requester?: string): Message {
   const runs = durations.runs === 1 ? 'the only run' : `the median of ${durations.runs} runs`
   return {
     lines: linesOf(
-      title(`📋 ${withCluster(plan.title, cluster)}`),
+      title(`📋 ${withCluster(plan.title, cluster ?? (plan.lock && lockLabel(plan.lock)))}`),
       text({ kind: 'code', text: [runbook, ...inputs].join(' ') }),
       changeLines(plan),
       memberLines(plan),
@@ -25,7 +26,7 @@ export function planMessage(plan: Plan, requester?: string): Message {
       tookMs !== undefined && item(`took ${elapsed(tookMs)} before (${runs})`),
       lockedBy &&
         text(
-          `${cluster} is locked now by ${lockedBy.run} of ${lockedBy.by}. Ask again when that run has ended.`,
+          `${lockLabel(lockedBy)} is locked now by ${lockedBy.run} of ${lockedBy.by}. Ask again when that run has ended.`,
         ),
       verdict.kind === 'refused' &&
         text(`❌ The run would be refused at "${verdict.summary}": ${verdict.why} Nothing was started.`),

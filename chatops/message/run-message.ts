@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
@@ -72,8 +73,8 @@ export function endMessage(
 export const withCluster = (title: string, cluster: string | undefined): string =>
   cluster === undefined ? title : `${title} (${cluster})`
 
-const titleOf = ({ status, runbook, cluster }: RunSnapshot): string =>
-  withCluster(status?.title ?? runbook, cluster)
+const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
+  withCluster(status?.title ?? runbook, cluster ?? lock)
 
 const signs: Readonly<Record<RunPhase, string>> = {
   starting: '⏳',
@@ -157,7 +158,7 @@ function waitLines({ status, phase }: RunSnapshot): readonly Line[] {
     paused && text(`Paused by ${paused.by} at ${clock(paused.sinceMs)}. Say "resume" to continue.`),
     queuedBehind &&
       text(
-        `Waits for the lock of ${queuedBehind.cluster}, which ${queuedBehind.run} of ${queuedBehind.by} holds.`,
+        `Waits for the lock of ${lockLabel(queuedBehind)}, which ${queuedBehind.run} of ${queuedBehind.by} holds.`,
       ),
     cancelRequested && text('Cancelled: the run ends before its next step.'),
   )

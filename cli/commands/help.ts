@@ -110,7 +110,7 @@ function overview(commands: readonly Command[]): string {
     '--json. RUN is an ID or a part of one, and may be left out while one is open.',
     'Exit codes: 0 done, 1 failed, rolled back, aborted or cancelled, 2 invalid input',
     'and nothing started, 3 waiting for a person, 4 Temporal or a worker does not',
-    'answer, 5 another run holds the cluster’s lock.',
+    'answer, 5 another run holds the lock.',
   ].join('\n')
 }
 

@@ -16,7 +16,7 @@ before it changes anything. Ctrl-C ends the command. The run continues.
 ${keysHelp}`,
   flags: {
     ...inputFlags,
-    wait: { type: 'boolean', help: 'wait while another run holds the lock of the cluster' },
+    wait: { type: 'boolean', help: 'wait while another run holds the lock' },
     ...startFlags,
     probe: {
       type: 'boolean',

@@ -77,7 +77,7 @@ function page(program: Program, columns: number): string {
     '',
     table(['  INPUT', 'TYPE', 'DEFAULT', 'DESCRIPTION'], rows, columns),
     '',
-    `  quorate run ${name} --cluster …${example}`,
+    `  quorate run ${name}${'cluster' in inputs ? ' --cluster …' : ''}${example}`,
   ].join('\n')
 }
 

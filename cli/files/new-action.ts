@@ -9,7 +9,7 @@ action: 1
 name: ${name}
 title: see how full a file system is
 description: Says how full the file system of a path is, in percent.
-effect: read # or change, or disrupt with an input "cluster"
+effect: read # or change, or disrupt
 on: host # or worker
 
 inputs:

@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -32,9 +33,10 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
 }
 
 function headLines(
-  { title, runbook, cluster, inputs, types = {} }: Plan,
+  { title, runbook, cluster, lock, inputs, types = {} }: Plan,
   { columns, colour }: LineOptions,
 ): readonly string[] {
+  const locked = cluster ?? (lock && lockLabel(lock))
   const given = Object.entries(inputs).flatMap(([name, value]) =>
     name === 'cluster' || value === null || value === '' || (Array.isArray(value) && value.length === 0)
       ? []
@@ -42,7 +44,7 @@ function headLines(
   )
   return [
     styled(fitted(plainLine(title), columns), 'bold', colour),
-    ...wrapped(`${runbook}${cluster === undefined ? '' : ` on ${cluster}`}`, columns).map((text) =>
+    ...wrapped(`${runbook}${locked === undefined ? '' : ` on ${locked}`}`, columns).map((text) =>
       styled(text, 'dim', colour),
     ),
     ...wrapped(given.join(' '), columns)
@@ -121,15 +123,12 @@ function listLines(
   ]
 }
 
-function verdictLines(
-  { verdict, lockedBy, cluster }: Plan,
-  { columns, colour }: LineOptions,
-): readonly string[] {
+function verdictLines({ verdict, lockedBy }: Plan, { columns, colour }: LineOptions): readonly string[] {
   const locked =
     lockedBy === undefined
       ? []
       : wrapped(
-          `${cluster} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${new Date(lockedBy.sinceMs).toISOString()}.`,
+          `${lockLabel(lockedBy)} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${new Date(lockedBy.sinceMs).toISOString()}.`,
           columns,
         ).map((line) => styled(line, 'yellow', colour))
   if (verdict.kind === 'ready')

@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { afterColon } from '../../dsl/util/text.ts'
@@ -30,7 +31,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
       : [
           '',
           ...wrapped(
-            `Waiting for the lock of ${queuedBehind.cluster}. ${queuedBehind.run} of ${queuedBehind.by} has held it for ${lasted(queuedBehind.sinceMs)}.`,
+            `Waiting for the lock of ${lockLabel(queuedBehind)}. ${queuedBehind.run} of ${queuedBehind.by} has held it for ${lasted(queuedBehind.sinceMs)}.`,
             options.columns,
           ),
         ]),

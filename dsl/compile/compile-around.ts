@@ -112,6 +112,10 @@ export function effectNotAllowed(
   if (block.within === undefined || (effect !== 'disrupt' && effect !== 'destroy')) return undefined
   // Without a quorum, nothing serves that a second member could interrupt.
   if (block.within === 'parallel' && effect === 'disrupt' && compiler.quorum === 'lost') return undefined
+  // A run without a cluster disrupts no member. A called runbook may be part of a run with one.
+  const isWithoutCluster =
+    compiler.path.length === 1 && block.given?.some(({ key }) => key === 'cluster') !== true
+  if (block.within === 'parallel' && effect === 'disrupt' && isWithoutCluster) return undefined
   const code = 'EFFECT_HERE'
   const start = `"${name}" may ${effect} something, which is not allowed in`
   if (block.within === 'always') {

@@ -29,7 +29,7 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
   const after = withOutputs(scope, source.id, callee?.type ?? dyn)
   if (callee === undefined) return { fields: undefined, scope: after, changes: true }
   checkGiven(compiler, given, callee.inputs)
-  const { title, inputs, quorum, effect, steps, outputs, output, cluster, isPart } = callee
+  const { title, inputs, quorum, effect, steps, outputs, output, cluster, lock, isPart } = callee
   const changes = effect !== 'read'
   return {
     fields: {
@@ -44,6 +44,7 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
       ...(output !== undefined && { output }),
       ...(isPart && { part: true }),
       ...(cluster === undefined || !changes ? {} : { cluster }),
+      ...(lock && { lock }),
     },
     scope: after,
     changes,

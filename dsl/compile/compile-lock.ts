@@ -1,9 +1,11 @@
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import type { InputSpec } from '../program/input-spec.ts'
-import type { Effect, Template } from '../program/program.ts'
+import { everyStep } from '../program/every-step.ts'
+import { lockNameRule, validLockName } from '../program/lock.ts'
+import type { Effect, LockSpec, Step, Template } from '../program/program.ts'
 import { readsByTemplate } from '../expression/expression.ts'
-import { typeText } from '../expression/types.ts'
+import { type Type, typeText } from '../expression/types.ts'
 import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** The cluster that the steps of a runbook act on: its `cluster`, or its only input of that type. */
@@ -40,17 +42,70 @@ function onlyClusterInput(root: YamlNode, inputs: Readonly<Record<string, InputS
   return { kind: 'scalar', range, style: 'plain', value: `\${{ inputs.${name} }}` }
 }
 
-/** What a run locks. A runbook that only reads locks a cluster only if it says so. */
+interface Compiled {
+  /** The cluster that the steps act on. */
+  readonly cluster: Template | undefined
+  readonly effect: Effect
+  readonly steps: readonly Step[]
+}
+
+/** What a run locks. A runbook that only reads locks something only if it says so. */
 export function compileLock(
-  compiler: Compiler,
+  context: ScopeContext,
   root: YamlNode,
-  cluster: CompiledTemplate | undefined,
-  effect: Effect,
-): Template | undefined {
-  if (effect === 'read') return entryOf(root, 'cluster') && cluster?.template
-  if (cluster !== undefined || entryOf(root, 'part') !== undefined) return cluster?.template
-  const range = entryOf(root, 'name')?.keyRange ?? root.range
-  const message = `The runbook may ${effect} something, but does not name the cluster to lock.`
-  complain(compiler, range, { code: 'NO_CLUSTER', message, hint: 'Add "cluster: ${{ inputs.cluster }}".' })
+  { cluster, effect, steps }: Compiled,
+): { readonly cluster: Template | undefined; readonly lock?: LockSpec } {
+  const { compiler } = context
+  const written = entryOf(root, 'lock')
+  const saysCluster = entryOf(root, 'cluster') !== undefined
+  if (written === undefined && (saysCluster || entryOf(root, 'part') || effect === 'read'))
+    return { cluster: saysCluster || effect !== 'read' ? cluster : undefined }
+  if (written === undefined && cluster !== undefined) return { cluster }
+  const range = (written ?? entryOf(root, 'name'))?.keyRange ?? root.range
+  const why = saysCluster ? 'has "cluster" too' : whyNeedsCluster(compiler, steps)
+  if (why !== undefined && written !== undefined) {
+    const message = `"lock" is for runbooks without a cluster, and this one ${why}.`
+    complain(compiler, range, { code: 'WRONG_VALUE', message, hint: 'Write "cluster", and no "lock".' })
+  } else if (why !== undefined) {
+    const message = `The runbook ${why}, but does not say which one to lock.`
+    complain(compiler, range, { code: 'MISSING', message, hint: 'Add "cluster: ${{ inputs.cluster }}".' })
+  }
+  const lock = written && lockSpecOf(context, written.value)
+  return { cluster: undefined, ...(lock && { lock }) }
+}
+
+/** The input `cluster` of a user's own change may mean something outside the inventory. The run checks that. */
+function whyNeedsCluster({ quorum, shared }: Compiler, steps: readonly Step[]): string | undefined {
+  if (quorum === 'lost') return 'is for a cluster without a quorum'
+  for (const step of everyStep(steps)) {
+    if (step.kind === 'call' && step.cluster) return `changes a cluster with "${step.call}"`
+    if (step.kind !== 'uses' || step.with['cluster'] === undefined) continue
+    const { effect = 'read', opaque } = shared.catalogue.get(step.uses) ?? {}
+    if (effect !== 'read' && !(effect === 'change' && opaque)) return `changes a cluster with ${step.uses}`
+  }
   return undefined
 }
+
+function lockSpecOf(context: ScopeContext, node: YamlNode): LockSpec | undefined {
+  const hosts = childOf(node, 'hosts')
+  if (hosts === undefined && node.kind !== 'scalar') return undefined
+  const { template, type } = compileTemplate(context, hosts ?? node)
+  const isWritten = template.kind === 'literal'
+  if (!isWritten && !(hosts ? isHosts(type) : isText(type))) {
+    const message = `${hosts ? '"hosts" must be a list of hosts' : '"lock" must be a name'}, not ${typeText(type)}.`
+    const hint = hosts === undefined && isHosts(type) ? 'To lock hosts, write lock: { hosts: … }.' : undefined
+    complain(context.compiler, (hosts ?? node).range, { code: 'EXPRESSION_TYPE', message, hint })
+  }
+  if (!hosts && isWritten && typeof template.value === 'string' && !validLockName.test(template.value))
+    complain(context.compiler, node.range, {
+      code: 'WRONG_VALUE',
+      message: `This is no valid lock: ${lockNameRule}.`,
+    })
+  return hosts ? { hosts: template } : { name: template }
+}
+
+const isText = ({ kind }: Type): boolean => kind === 'string' || kind === 'dyn'
+
+/** An optional host that is not given is left out. */
+const isHosts = (type: Type): boolean =>
+  type.kind === 'list' || type.kind === 'nullable' ? isHosts(type.of) : isText(type)

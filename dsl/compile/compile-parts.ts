@@ -8,7 +8,7 @@ import { withPartsInPlace } from './part-keys.ts'
 import { readsByTemplate } from '../expression/expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { type BlockContext, type Compiler, type TypeScope, type ScopeContext } from './compiler.ts'
-import type { Effect, Quorum, Step, Template } from '../program/program.ts'
+import type { Effect, LockSpec, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { partSchema, runbookSchema, type RunbookSource } from './runbook-schema.ts'
 import { dyn, fieldName, objectType, typeOfInput, type Type } from '../expression/types.ts'
@@ -20,6 +20,7 @@ export interface RunbookParts {
   readonly isPart: boolean
   readonly inputs: Readonly<Record<string, InputSpec>>
   readonly cluster: Template | undefined
+  readonly lock?: LockSpec
   readonly effect: Effect
   readonly steps: readonly Step[]
   readonly outputs: Outputs
@@ -58,13 +59,13 @@ export function compileParts(
   const { steps, scope } = compileSections(context, root, withGiven(context.compiler, root, outer))
   const outputs = compileOutputs({ compiler, scope }, root)
   const effect = worstEffect(compiler)
-  const cluster = compileLock(compiler, root, actsOn, effect)
+  const locked = compileLock(context, root, { cluster: actsOn?.template, effect, steps })
   checkAllTaken(compiler)
   return (
     source && {
       source,
       inputs,
-      cluster,
+      ...locked,
       effect,
       steps: withPartsInPlace(steps, new Set(compiler.ids.keys())),
       outputs,

@@ -72,7 +72,7 @@ export function runbookName(file: string, text: string): string | undefined {
 
 function programOf(
   compiler: Compiler,
-  { source, cluster, outputs, inputs, effect, steps }: RunbookParts,
+  { source, cluster, lock, outputs, inputs, effect, steps }: RunbookParts,
 ): Program {
   const actions = [...compiler.pinned].toSorted(([a], [b]) => (a < b ? -1 : 1))
   return {
@@ -89,6 +89,7 @@ function programOf(
     steps,
     outputs: outputs.templates,
     ...(cluster !== undefined && { cluster }),
+    ...(lock && { lock }),
   }
 }
 

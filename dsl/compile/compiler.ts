@@ -1,3 +1,4 @@
+import type { Program } from '../program/program.ts'
 import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
 import { cached } from '../util/cached.ts'
 import { noTypes, typedEnvironment, type TypedEnvironment } from '../expression/cel-types.ts'
@@ -118,6 +119,7 @@ export interface Callee {
   readonly title: string
   readonly inputs: Readonly<Record<string, InputSpec>>
   readonly cluster: Template | undefined
+  readonly lock?: Program['lock']
   readonly quorum: Quorum
   readonly effect: Effect
   readonly steps: readonly Step[]

@@ -61,7 +61,7 @@ export const ownActionSchema = z.strictObject({
   effect: z
     .enum(['read', 'change', 'disrupt'])
     .describe(
-      'read: it changes nothing, so plans run it and gates repeat it. change: it changes something. disrupt: it takes the member of `cluster` on `host` out of service.',
+      'read: it changes nothing, so plans run it and gates repeat it. change: it changes something. disrupt: it takes `host` out of service, and with it the member of a cluster there.',
     ),
   inputs: z.record(fieldName, input).describe('The inputs, which the program gets as JSON.').default({}),
   outputs: z.record(fieldName, output).describe('The outputs, which the program prints as JSON.').default({}),
@@ -110,8 +110,12 @@ type Complain = (path: Path, message: string) => void
 
 function actionFrom(file: string, asked: OwnActionSource, complain: Complain): OwnAction {
   const { name, title, description, effect, inputs, outputs, on, run, timeout } = asked
-  const needed = [...(on === 'host' ? ['host'] : []), ...(effect === 'disrupt' ? ['host', 'cluster'] : [])]
-  for (const key of new Set(needed))
+  const disrupts = effect === 'disrupt'
+  const needed = [
+    ...(on === 'host' || disrupts ? ['host'] : []),
+    ...(disrupts && 'cluster' in inputs ? ['cluster'] : []),
+  ]
+  for (const key of needed)
     if (inputs[key]?.type !== 'string')
       complain(['inputs'], `This action needs an input "${key}" of the type string.`)
   if (typeof on === 'string' && run === undefined) complain([], 'This action needs "run", the program.')

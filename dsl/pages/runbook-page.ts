@@ -58,14 +58,26 @@ const effects: Readonly<Record<Effect, string>> = {
   destroy: 'destroys data that cannot be recovered',
 }
 
+const withoutCluster: Partial<typeof effects> = {
+  change: 'changes something, and takes no host out of service',
+  disrupt: 'takes hosts out of service that belong to no cluster',
+}
+
 function summaryOf(program: Program): string {
   const { effect, cluster } = program
-  const lock = cluster === undefined || effect === 'read' ? 'none' : codeOf(cluster)
+  const isWithoutCluster = cluster === undefined && effect !== 'read'
   return [
-    `- Effect: \`${effect}\`, ${effects[effect]}`,
-    `- Lock: ${lock}`,
-    `- Quorum: ${quorumText(program)}`,
+    `- Effect: \`${effect}\`, ${isWithoutCluster ? (withoutCluster[effect] ?? effects[effect]) : effects[effect]}`,
+    `- Lock: ${lockText(program)}`,
+    ...(isWithoutCluster ? [] : [`- Quorum: ${quorumText(program)}`]),
   ].join('\n')
+}
+
+function lockText({ effect, cluster, lock }: Program): string {
+  if (lock !== undefined)
+    return 'name' in lock ? `the name ${codeOf(lock.name)}` : `the hosts ${codeOf(lock.hosts)}`
+  if (effect === 'read') return 'none'
+  return cluster === undefined ? 'the hosts that it changes, or else its own name' : codeOf(cluster)
 }
 
 function quorumText({ quorum, steps, actions }: Program): string {

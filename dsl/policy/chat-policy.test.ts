@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { ChatAbility } from './chat-grant.ts'
-import { clustersInChat, whyNotInChat } from './chat-policy.ts'
+import { clustersInChat, clusterToAllow, whyNotInChat } from './chat-policy.ts'
 import type { Policy } from './policy.ts'
 
 const policy: Policy = {
@@ -57,4 +57,12 @@ test('lists contain only the clusters that a person may see', () => {
   const clusters = ['demo', 'staging-eu', 'prod']
   expect(clusters.filter(clustersInChat(policy, 'ada', 'decide'))).toEqual(['demo', 'staging-eu'])
   expect(clusters.filter(clustersInChat(policy, 'eve', 'look'))).toEqual([])
+})
+
+test('a run that changes something without a cluster needs the permission on all clusters', () => {
+  const cluster = clusterToAllow({ lock: 'demo' })
+  expect(whyNotInChat(policy, 'ada', 'decide', cluster)).toMatch(
+    /without a cluster .* needs `clusters: '\*'`/,
+  )
+  expect(whyNotInChat(policy, 'bob', 'look', cluster)).toBeUndefined()
 })

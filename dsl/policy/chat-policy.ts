@@ -4,6 +4,15 @@ import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
 import { fits } from '../util/wildcard.ts'
 
+/** Stands for what a run without a cluster changes. It may be anything, so only the pattern `*` fits it. */
+export const outsideClusters = '*'
+
+/** The cluster on which a person needs a permission for a run. Undefined for a run that has none and locks nothing. */
+export const clusterToAllow = (run: {
+  readonly cluster?: string
+  readonly lock?: string
+}): string | undefined => run.cluster ?? (run.lock === undefined ? undefined : outsideClusters)
+
 /**
  * Explains why a person lacks a permission in chat rooms. Undefined if they have it. Without a `cluster`, the
  * permission on any cluster is enough.
@@ -25,6 +34,8 @@ export function whyNotInChat(
     return `${person} may not ${words[ability]} from a chat room. ${whose}.`
   }
   if (cluster === undefined || clusters.some((one) => fits(one, cluster))) return undefined
+  if (cluster === outsideClusters)
+    return `${person} may not ${words[ability]} without a cluster from a chat room, only on ${listed(clusters)}. That needs \`clusters: '*'\` in the policy.`
   return `${person} may not ${words[ability]} on ${cluster} from a chat room, only on ${listed(clusters)}.`
 }
 

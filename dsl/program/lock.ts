@@ -1,5 +1,9 @@
 import { listed } from '../util/near.ts'
 
+export const validLockName = /^[A-Za-z0-9][A-Za-z0-9._:/-]{0,199}$/
+export const lockNameRule =
+  'the name of a lock has at most 200 letters, digits, ".", "_", ":", "/" and "-", and begins with a letter or a digit'
+
 /** What a run without a cluster locks: a name, or hosts. */
 export interface RunLock {
   readonly name?: string

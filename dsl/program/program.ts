@@ -178,6 +178,8 @@ export interface CallStep extends StepBase {
    * called runbook. Left out if it changes nothing.
    */
   readonly cluster?: Template
+  /** The `lock` of the called runbook, which the run must hold. Reads the inputs of the called runbook. */
+  readonly lock?: LockSpec
   readonly quorum: Quorum
   readonly steps: readonly Step[]
   /** The value of `steps.ID`. Reads the scope of the called runbook. */
@@ -214,6 +216,9 @@ export type Step =
 /** `kept`: no step may endanger the quorum. `lost`: harmful steps are refused while the cluster has a quorum. */
 export type Quorum = 'kept' | 'lost'
 
+/** What a runbook without a cluster locks. */
+export type LockSpec = { readonly name: Template } | { readonly hosts: Template }
+
 export interface Program {
   /** Increased when the structure of programs changes. An interpreter rejects formats that it does not know. */
   readonly format: 1
@@ -227,6 +232,8 @@ export interface Program {
   readonly inputs: Readonly<Record<string, InputSpec>>
   /** The name of the cluster that the run locks. */
   readonly cluster?: Template
+  /** Without this and `cluster`, a run that changes something locks the hosts that it changes, or else its name. */
+  readonly lock?: LockSpec
   readonly quorum: Quorum
   /** The most harmful effect of all steps. */
   readonly effect: Effect

@@ -43,8 +43,6 @@ export const codes = {
   NOTHING_TO_UNDO: 'The step changes nothing, so its `undo` would never run. Remove the `undo`.',
   NO_RETURN:
     '`noReturn` means that nothing up to this step can be undone once the step is done. It is not allowed together with `undo`, inside `undo`, or in parallel steps.',
-  NO_CLUSTER:
-    'A runbook that changes something must name the cluster to lock: `cluster: ${{ inputs.cluster }}`. Without the lock, two runs could work against each other.',
   UNKNOWN_INPUT: 'The action or the called runbook has no input with this name.',
   UNKNOWN_RUNBOOK:
     'There is no runbook with this name. Runbooks are searched in the directory of this one, in the library, and in the directories of QUORATE_RUNBOOKS.',

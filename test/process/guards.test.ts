@@ -119,6 +119,19 @@ outputs:
     with: { cluster: '\${{ inputs.cluster }}', host: '\${{ inputs.host }}', run: [etcd-stop] }
     onFailure: fail`,
   ),
+  'on-a-host': `runbook: 1
+name: on-a-host
+title: A runbook without a cluster
+inputs:
+  cluster: { type: string, description: Unused }
+  stops: { type: boolean, description: S }
+steps:
+  - if: inputs.stops
+    uses: host.run.disrupt
+    with: { host: h1, run: [etcd-stop] }
+  - approve: { message: Go on? }
+  - uses: host.run.change
+    with: { host: h1, run: ['true'] }`,
   'stop-lost': runbook('stop-lost', `  - ${stop('h1')}`, 'quorum: lost'),
   'stop-other': runbook(
     'stop-other',
@@ -381,6 +394,19 @@ describe('a runbook', () => {
     await abort(run)
     expect(await countLive()).toBe(3)
   })
+})
+
+test('a run without a cluster cannot stop a member, and changes its host under the lock of the cluster', async () => {
+  const stops = await begin('on-a-host', { stops: true })
+  expect(await failureMessage(stops)).toMatch(/would disrupt h1, which belongs to the cluster/)
+  const changes = await begin('on-a-host', { stops: false })
+  await waitingOf(changes)
+  expect(await failureMessage(await begin('stop-all'))).toContain(
+    `demo is locked by the run ${changes.id}`,
+  )
+  await changes.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
+  await changes.result()
+  expect(await countLive()).toBe(3)
 })
 
 describe('an action that is called without a workflow, or with a wrong inventory', () => {

@@ -1,6 +1,7 @@
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
 import type { Effect, Json, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import type { RunLock } from '../../dsl/program/lock.ts'
 import type { LockHolder } from './lock.ts'
 import type { ActionCall, ActionRequest, FailureKind, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'
@@ -37,7 +38,9 @@ export interface Plan {
   readonly madeMs: number
   readonly verdict: PlanVerdict
   readonly cluster?: string
-  /** The run that holds the cluster's lock now. */
+  /** What a run without a cluster locks. A run of this plan is refused if it has another `digest`. */
+  readonly lock?: RunLock & { readonly digest: string }
+  /** The run that holds the lock now. */
   readonly lockedBy?: LockHolder
   /** The state of the cluster. A run of this plan is refused if it has changed. */
   readonly fingerprint?: Fingerprint

@@ -69,7 +69,7 @@ export function withheldTexts(
 /** The phases of a run as they follow "the run is". */
 export const phaseWords: Readonly<Record<RunPhase, string>> = {
   starting: 'starting',
-  queued: 'waiting for the cluster’s lock',
+  queued: 'waiting for its lock',
   running: 'running',
   paused: 'paused',
   waiting: 'waiting for a decision',

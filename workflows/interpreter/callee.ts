@@ -83,7 +83,7 @@ function checkCluster({ call, cluster }: CallStep, callee: StepContext, locked: 
   if (problem !== undefined) throw new StepFailure('failed', problem)
   const { cluster: changed } = values
   if (changed === locked) return
-  const held = locked === undefined ? 'no lock' : `the lock of "${locked}"`
+  const held = locked === undefined ? 'the lock of no cluster' : `the lock of "${locked}"`
   throw new StepFailure(
     'refused',
     `"${call}" did not start: it would change the cluster ${JSON.stringify(changed)}, but this run holds ${held}. Start it as a run of its own.`,

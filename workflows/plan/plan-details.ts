@@ -1,3 +1,4 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
@@ -40,7 +41,7 @@ function verdict({ verdict: said, lockedBy }: Plan): string {
   const locked =
     lockedBy === undefined
       ? ''
-      : ` The cluster is locked by ${escaped(lockedBy.run)} of ${escaped(lockedBy.by)}.`
+      : ` ${lockedBy.cluster === undefined ? escaped(lockLabel(lockedBy)) : 'The cluster'} is locked by ${escaped(lockedBy.run)} of ${escaped(lockedBy.by)}.`
   if (said.kind === 'ready') return `It could run now.${locked}`
   return `It would be refused at **${escaped(said.summary)}**: ${escaped(said.why, longText)}${locked}`
 }

@@ -46,8 +46,9 @@ export function rowText(text: string): string {
   return row
 }
 
-function nameOf({ title, identity: { cluster } }: RunSession): string {
-  return cluster === undefined ? title : `${title} (${cluster})`
+function nameOf({ title, identity: { cluster, lock } }: RunSession): string {
+  const locked = cluster ?? lock?.label
+  return locked === undefined ? title : `${title} (${locked})`
 }
 
 /**

@@ -20,7 +20,7 @@ export function asEndFailure(error: unknown): unknown {
   if (error instanceof ActivityFailure) return ofActivity(error)
   return failure(
     'InternalError',
-    `Quorate has a bug: ${messageOf(error)}. The run ends here, and the cluster stays as it is. Please report this.`,
+    `Quorate has a bug: ${messageOf(error)}. The run ends here, and everything stays as it is. Please report this.`,
   )
 }
 

@@ -84,6 +84,8 @@ export interface Action extends ActionSpec {
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   /** A user has described it in a file. */
   readonly ofUser?: true
+  /** For an action of the user's: the inputs whose values are checked at the start of a run. */
+  readonly names?: Readonly<Record<string, NameKind>>
   /** Checks an input. Throws an `InputError` that names every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
@@ -127,6 +129,8 @@ export interface BoundPrecondition {
 }
 
 /** An action bound to a valid input. */
+export type NameKind = 'host' | 'cluster' | 'member' | 'secret'
+
 export interface PreparedAction {
   readonly preconditions?: readonly BoundPrecondition[]
   readonly run: (context: ActionContext) => Promise<unknown>
@@ -186,7 +190,7 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly preconditions?: readonly Precondition<NoInfer<z.output<In>>>[]
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
-  readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal
+  readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
   readonly copiesData?: (input: z.output<In>) => DataCopy
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   readonly typedByStep?: true
@@ -245,11 +249,12 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   if (!checked.success)
     throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
   const input = checked.data
+  const disruption = disrupts?.(input)
   return {
     preconditions: preconditions.filter(({ failsEarly }) => !failsEarly).map((one) => bind(one, input)),
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
-    ...(disrupts && { disrupts: disrupts(input) }),
+    ...(disruption && { disrupts: disruption }),
     ...(copiesData && { copiesData: copiesData(input) }),
     ...(predict && { predict: (model: ClusterModel) => predict(input, model) }),
     ...(oneChange && { oneChange }),

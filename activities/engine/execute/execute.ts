@@ -16,7 +16,8 @@ import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../.
 import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
-import { runGuards, harms, acquireDisruptionLock, refuseOtherCluster } from './guards.ts'
+import { runGuards, acquireDisruptionLock } from './guards.ts'
+import { type HeldLocks, requireLocks, withGuardedCluster } from './run-lock.ts'
 import { kindOf } from './kind-of.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { commandObserver } from './observers.ts'
@@ -26,7 +27,7 @@ import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
 /** One attempt at an action. */
-export interface Attempt {
+export interface Attempt extends HeldLocks {
   /** The same if Temporal repeats the attempt after its worker died, and new for each retry by the run. */
   readonly id: string
   /** Counts the repetitions, from 1. */
@@ -36,8 +37,6 @@ export interface Attempt {
   /** Aborts when the activity is cancelled or the worker stops. */
   readonly signal: AbortSignal
   heartbeat(progress: Json): void
-  /** Returns the reason why the run does not hold the cluster's lock, or undefined if it does. */
-  readonly whyUnlocked?: (cluster: string, signal: AbortSignal) => Promise<string | undefined>
   /** Runs an activity of other workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
@@ -140,34 +139,24 @@ async function execute(execution: ActionExecution): Promise<ActionEnd> {
 
 async function runOnce(
   execution: ActionExecution,
-  prepared: PreparedAction,
+  asked: PreparedAction,
   signal: AbortSignal,
 ): Promise<ActionEnd> {
   const context = await contextFor(execution, signal)
-  const found = await prepared.probe?.(context)
+  const found = await asked.probe?.(context)
   if (found !== undefined) return { name: 'action.found', output: asJson(found) }
   const { action, request, attempt } = execution
-  refuseOtherCluster(action, prepared, request)
+  const { inventory } = context
+  const prepared = withGuardedCluster({ action, prepared: asked, request, inventory })
+  await requireLocks({ action, prepared, request, inventory }, attempt, signal)
   const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
-    if (harms(action)) await refuseUnlocked(attempt, request, signal)
     await requirePreconditions(prepared, context)
     await recordGuard(execution, prepared, await runGuards(action, prepared, context, execution.environment))
     return { name: 'action.done', output: asJson(await prepared.run(context)) }
   } finally {
     release()
   }
-}
-
-/** Refuses the action if the run does not hold the lock. A person can end the lock, or start an activity without it. */
-async function refuseUnlocked(
-  { whyUnlocked }: Attempt,
-  { run }: ActionRequest,
-  signal: AbortSignal,
-): Promise<void> {
-  if (run.cluster === undefined) return
-  const why = await whyUnlocked?.(run.cluster, signal)
-  if (why !== undefined) throw new RefusedError(`Nothing was done: ${why}`, { guard: 'lock' })
 }
 
 /** Records that the guard passed, or the refusals that a person has overridden. */

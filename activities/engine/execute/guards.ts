@@ -45,7 +45,7 @@ export function refuseOtherCluster(
   { run, with: given }: Pick<ActionRequest, 'run' | 'with'>,
 ): void {
   const cluster: Json | undefined = disrupts?.cluster ?? given['cluster']
-  if (effect === 'read' || typeof cluster !== 'string' || cluster === run.cluster) return
+  if (effect === 'read' || typeof cluster !== 'string' || cluster === '' || cluster === run.cluster) return
   if (run.cluster === undefined && effect === 'change') return
   throw new RefusedError(
     `${name} was not done on ${cluster}: the run holds ${run.cluster === undefined ? 'no lock' : `the lock of ${run.cluster}`}, and another run may be changing ${cluster}. Name the cluster at the top of the runbook, and use a separate run for each cluster.`,

@@ -11,6 +11,7 @@ import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
 import { runGuards, harms } from './guards.ts'
+import { withGuardedCluster } from './run-lock.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
 import { createReadingContext } from './reading-context.ts'
@@ -47,7 +48,13 @@ async function previewChanges(
       { ...request, timeoutMs: longestMs, record },
       ended,
     )
-    const prepared = action.prepare(request.with)
+    const { inventory } = context
+    const prepared = withGuardedCluster({
+      action,
+      prepared: action.prepare(request.with),
+      request,
+      inventory,
+    })
     const preview = await changesOf({ action, prepared, context, record, environment })
     signal.throwIfAborted()
     return { ...withoutRunKey(preview, request.run.key), ...(model && predicted(prepared, model)) }

@@ -1,0 +1,84 @@
+import {
+  clustersOfHost,
+  type HostOwners,
+  hostsChangedBy,
+  whyOutsideLock,
+} from '../../../dsl/inventory/lock-rules.ts'
+import type { LockAddress, RunLock } from '../../../dsl/program/lock.ts'
+import type { ActionRequest } from '../../../workflows/contract/ports.ts'
+import { RefusedError } from '../../common/failure.ts'
+import type { Action, PreparedAction } from '../action/action.ts'
+import { harms, refuseOtherCluster } from './guards.ts'
+
+/** Asks Temporal which locks the run holds now. A person can end a lock, or start an activity without one. */
+export interface HeldLocks {
+  /** Returns the reason why the run does not hold a lock, or undefined if it does. */
+  readonly whyUnlocked?: (lock: LockAddress, signal: AbortSignal) => Promise<string | undefined>
+  /** Returns the hosts that the run has locked, or undefined if it has no such lock. */
+  readonly lockedHosts?: (signal: AbortSignal) => Promise<RunLock | undefined>
+}
+
+interface LockedAction {
+  readonly action: Pick<Action, 'name' | 'effect'>
+  readonly prepared: PreparedAction
+  readonly request: Pick<ActionRequest, 'run' | 'with'>
+  readonly inventory: HostOwners
+}
+
+/** A disruption that names no cluster is put before the guards of the run's cluster, unless its host is in none. */
+export function withGuardedCluster({ action, prepared, request, inventory }: LockedAction): PreparedAction {
+  const { cluster } = request.run
+  const { host } = request.with
+  const isUnguarded = action.effect === 'disrupt' && prepared.disrupts === undefined
+  if (!isUnguarded || cluster === undefined || typeof host !== 'string') return prepared
+  return clustersOfHost(inventory, host).length === 0
+    ? prepared
+    : { ...prepared, disrupts: { cluster, host } }
+}
+
+/** Throws `RefusedError` unless the run holds the locks of all that an action changes. */
+export async function requireLocks(
+  locked: LockedAction,
+  held: HeldLocks,
+  signal: AbortSignal,
+): Promise<void> {
+  const { lock } = locked.request.run
+  if (locked.action.effect === 'read') return
+  const needed =
+    lock === undefined
+      ? requireOwnCluster(locked)
+      : requireCovered(locked, lock.kind === 'name' ? { name: lock.label } : await hostsOf(held, signal))
+  for (const address of needed) {
+    const why = await held.whyUnlocked?.(address, signal)
+    if (why !== undefined) throw refusal(why)
+  }
+}
+
+/** Returns the locks that the action relies on. */
+function requireOwnCluster({ action, prepared, request }: LockedAction): readonly LockAddress[] {
+  const { cluster } = request.run
+  refuseOtherCluster(action, prepared, request)
+  if (!harms(action)) return []
+  if (cluster === undefined) throw refusal('the run holds no lock.')
+  return [{ cluster }]
+}
+
+async function hostsOf({ lockedHosts }: HeldLocks, signal: AbortSignal): Promise<RunLock> {
+  const lock = await lockedHosts?.(signal)
+  if (lock !== undefined) return lock
+  throw refusal(
+    'the run does not hold the lock of its hosts, so it was ended by hand or never taken. Start a new run after you have found out why.',
+  )
+}
+
+/** Returns the further locks that the action relies on. */
+function requireCovered({ action, request, inventory }: LockedAction, lock: RunLock): readonly LockAddress[] {
+  const call = { name: action.name, effect: action.effect, with: request.with }
+  const why = whyOutsideLock(call, lock, inventory)
+  if (why !== undefined) throw refusal(why)
+  if (lock.name !== undefined) return [{ name: lock.name }]
+  const clusters = hostsChangedBy(call, inventory).flatMap((host) => clustersOfHost(inventory, host))
+  return [...new Set(clusters)].map((cluster) => ({ cluster }))
+}
+
+const refusal = (why: string): RefusedError => new RefusedError(`Nothing was done: ${why}`, { guard: 'lock' })
