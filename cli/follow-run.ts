@@ -16,8 +16,8 @@ export const startFlags = {
 } as const satisfies Command['flags']
 
 /** The help of every command that follows a run. */
-export const keysHelp = `On a terminal, single keys decide: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, p pause or resume,
-q leave. If a decision is not possible now, its key shows the reason.
+export const keysHelp = `On a terminal, single keys decide: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, e answer,
+p pause or resume, q leave. If a decision is not possible now, its key shows the reason.
 
 --json prints a line with a JSON object for each change (at, phase, changed steps, waiting, progress, members). The last
 line is the run as \`quorate show --json\` prints it.`

@@ -14,7 +14,7 @@ import { partial } from './partial-schema.ts'
 import { patternProblem } from './text-pattern.ts'
 import type { TestFile } from './read-tests.ts'
 import { matchesStep, withoutIterations } from './step-names.ts'
-import { decisionKinds, failureWords, waitSchema } from './test-schema.ts'
+import { decisionDetails, decisionKinds, failureWords, isDetail, waitSchema } from './test-schema.ts'
 
 interface Check {
   readonly file: TestFile
@@ -138,13 +138,18 @@ function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
 function checkDecision(check: Check, node: YamlNode): void {
   const alone = textOf(node)
   if (alone !== undefined) return checkDecisionKind(check, alone, node.range)
-  const [kind, ...others] = entriesOf(node).filter(({ key }) => key !== 'by' && key !== 'comment')
+  const [kind, ...others] = entriesOf(node).filter(({ key }) => !isDetail(key))
   if (kind === undefined || others.length > 0) {
     const message = `A decision is one of ${listed(decisionKinds)}, alone or with its step.`
-    const hint = 'Write "retry: STEP", and "by" and "comment" beside it if needed.'
+    const hint = 'Write "retry: STEP", and "by", "comment", "value" and "after" beside it if needed.'
     return report(check, node.range, 'WRONG_VALUE', message, hint)
   }
   checkDecisionKind(check, kind.key, kind.keyRange)
+  const details = checkShape(check.file.source, node, decisionDetails, 'a decision')
+  if (!details.ok) check.problems.push(...details.problems)
+  const value = childOf(node, 'value')
+  if (value !== undefined && kind.key !== 'answer')
+    report(check, value.range, 'WRONG_VALUE', 'Only an "answer" has a "value".')
   const step = textOf(kind.value)
   if (step === undefined)
     report(check, kind.value.range, 'WRONG_TYPE', `"${kind.key}" needs the name of a step.`)

@@ -1,3 +1,5 @@
+import { parseMoment } from '../dsl/util/moment.ts'
+import { isoTime } from '../dsl/util/text.ts'
 import { listed } from '../dsl/util/near.ts'
 import type { Place, Program } from '../dsl/program/program.ts'
 import { placeAt } from '../dsl/yaml/source.ts'
@@ -40,6 +42,7 @@ export function judge(
     never: neverDiff(expected.never ?? [], run),
     waits: expected.waits && waitsDiff(expected.waits, run.waits),
     notices: expected.notices && noticesDiff(expected.notices, run.notices),
+    endsAt: endsAtDiff(expected.endsAt, run),
     steps: stepsDiff(expected.steps ?? {}, run),
     outputs: outputsDiff(expected.outputs ?? {}, run),
   }
@@ -160,6 +163,11 @@ const noticesDiff = (expected: readonly string[], notices: PlayedRun['notices'])
     expectedText: (wanted) => wanted,
     actualText: ({ text, step }) => `${text}   at ${step}`,
   })
+
+const endsAtDiff = (expected: string | undefined, { endedMs }: PlayedRun): readonly string[] =>
+  expected === undefined || parseMoment(expected) === endedMs
+    ? []
+    : [`expected ${isoTime(parseMoment(expected))}, but it is ${isoTime(endedMs)}`]
 
 function stepsDiff(expected: Readonly<Record<string, string>>, { steps }: PlayedRun): readonly string[] {
   return Object.entries(expected).flatMap(([name, status]) => {

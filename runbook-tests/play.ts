@@ -20,6 +20,7 @@ export interface Script {
   /** The inventory of the file and that of the test. */
   readonly inventories?: readonly TestInventory[]
   readonly decide: readonly ScriptedDecision[]
+  readonly startMs: number
 }
 
 /** The result of a run with scripted ports. */
@@ -32,16 +33,15 @@ export interface PlayedRun {
   readonly notices: readonly Notice[]
   readonly steps: readonly StepView[]
   readonly outputs: Readonly<Record<string, Json>>
+  readonly endedMs: number
   /** Why a decision of the test was not possible or not needed. */
   readonly decisionError?: string
 }
 
-/** The clock of every run begins at the same time, so that results can be repeated. */
-const startMs = Date.UTC(2026, 0, 1)
-
 /** Runs a program with the real interpreter, but without side effects and without waiting. */
 export async function play(program: Program, script: Script, complete: CompleteOutput): Promise<PlayedRun> {
-  const nothing = { calls: [], waits: [], notices: [], steps: [], outputs: {} }
+  const { startMs } = script
+  const nothing = { calls: [], waits: [], notices: [], steps: [], outputs: {}, endedMs: startMs }
   const start = startOfTest(program, script.inputs, script.inventories ?? [])
   if ('refusal' in start) return { ...nothing, end: 'failed', message: start.refusal }
   const ports = new ScriptedPorts(new Answers(...script.given), script.decide, complete, startMs)
@@ -50,7 +50,7 @@ export async function play(program: Program, script: Script, complete: CompleteO
   const end = await endOf(interpret(program, initial, ports))
   const { calls, waits, notices, view, unused } = ports
   const steps = view?.steps ?? []
-  return { ...nothing, ...unusedDecision(unused), ...end, calls, waits, notices, steps }
+  return { ...nothing, ...unusedDecision(unused), ...end, calls, waits, notices, steps, endedMs: ports.now() }
 }
 
 type End = Pick<PlayedRun, 'end' | 'message' | 'decisionError'> & Partial<Pick<PlayedRun, 'outputs'>>

@@ -13,6 +13,7 @@ export interface TestFile {
   readonly runbook: string | undefined
   readonly inputs: TestCase['inputs']
   readonly given: TestCase['given']
+  readonly startsAt?: TestCase['startsAt']
   readonly tests: readonly Test[]
 }
 
@@ -31,9 +32,9 @@ export function readTests(file: string, text: string): Checked<TestFile> {
   const tests = nodes.map((node) => ({ node, shaped: checkShape(source, node, caseSchema, 'a test') }))
   const problems = [...problemsOf(shaped), ...tests.flatMap((test) => problemsOf(test.shaped))]
   if (!shaped.ok || problems.length > 0) return { ok: false, problems }
-  const { runbook, inputs, given } = shaped.value
+  const { runbook, inputs, given, startsAt } = shaped.value
   const valid = tests.flatMap(({ node, shaped: one }) => (one.ok ? [{ ...one.value, node }] : []))
-  return { ok: true, value: { source, root, runbook, inputs, given, tests: valid } }
+  return { ok: true, value: { source, root, runbook, inputs, given, startsAt, tests: valid } }
 }
 
 const problemsOf = (shaped: ReturnType<typeof checkShape<z.ZodType>>): readonly Problem[] =>

@@ -1,9 +1,12 @@
 import type { Program } from '../dsl/program/program.ts'
+import { parseDuration } from '../dsl/util/duration.ts'
+import { recordOf } from '../dsl/util/json.ts'
+import { parseMoment } from '../dsl/util/moment.ts'
 import { judge, type UnmetExpectation } from './judge.ts'
 import { play, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
 import type { CompleteOutput, ScriptedDecision } from './scripted-ports.ts'
-import { decisionSchema } from './test-schema.ts'
+import { decisionDetails, isDetail } from './test-schema.ts'
 
 export interface TestResult {
   readonly name: string
@@ -11,6 +14,9 @@ export interface TestResult {
   /** The likely cause, if it is known. */
   readonly hint?: string
 }
+
+/** The clock of every run begins at the same time, so that results can be repeated. */
+const defaultStart = '2026-01-01T00:00Z'
 
 /** Runs one test. The file must have passed `checkTests`. */
 export async function runTest(
@@ -23,6 +29,7 @@ export async function runTest(
     inputs: { ...file.inputs, ...test.inputs },
     given: [file.given, test.given] as const,
     decide: test.decide.map(decisionOf),
+    startMs: parseMoment(test.startsAt ?? file.startsAt ?? defaultStart),
   }
   const run = await play(program, script, complete)
   const misses = judge(file, test, program, run)
@@ -32,9 +39,9 @@ export async function runTest(
 
 function decisionOf(item: unknown): ScriptedDecision {
   if (typeof item === 'string') return { kind: item, by: 'tester', comment: '' }
-  const { by = 'tester', comment = '', ...rest } = decisionSchema.parse(item)
-  const [[kind, step] = ['', '']] = Object.entries(rest)
-  return { kind, step, by, comment }
+  const { after = '0s', ...details } = decisionDetails.parse(item)
+  const [kind, step] = Object.entries(recordOf(item)).find(([key]) => !isDetail(key)) ?? ['', '']
+  return { kind, step: String(step), ...details, afterMs: parseDuration(after) ?? 0 }
 }
 
 /** A runbook fails when it reads a field that the test does not give. */

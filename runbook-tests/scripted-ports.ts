@@ -1,8 +1,11 @@
 import { poll } from '../dsl/expression/poll.ts'
 import { isSamePerson } from '../dsl/policy/person.ts'
+import { reminderPauseMs } from '../dsl/policy/reminders.ts'
+import { checkAnswer } from '../dsl/program/answer.ts'
 import type { Json } from '../dsl/program/program.ts'
 import { expired, together } from '../workflows/interpreter/approval.ts'
 import { RunCancelled, StepFailure } from '../workflows/interpreter/failure.ts'
+import { questionText } from '../workflows/interpreter/question-text.ts'
 import type {
   ActionCall,
   Decision,
@@ -24,6 +27,9 @@ export interface ScriptedDecision {
   readonly step?: string
   readonly by: string
   readonly comment: string
+  readonly value?: Json | undefined
+  /** How long the run has waited by then. */
+  readonly afterMs?: number
 }
 
 /** Completes a partial output of an action with the fields that follow from it. */
@@ -49,6 +55,7 @@ export class TooManyCalls extends Error {
 }
 
 const MOST_ANSWERS = 20_000
+const MOST_REMINDERS = 1000
 
 /** Ports that answer from a script. Their clock jumps ahead, so waiting takes no time. */
 export class ScriptedPorts implements Ports {
@@ -116,12 +123,11 @@ export class ScriptedPorts implements Ports {
     const given: Decision[] = []
     for (;;) {
       const scripted = this.#nextFor(waiting, given)
+      const afterMs = scripted.kind === 'expire' ? approval?.expiresAfterMs : scripted.afterMs
+      this.#waitFor(waiting, afterMs ?? 0)
       if (scripted.kind === 'cancel') throw new RunCancelled()
-      if (approval && scripted.kind === 'expire') {
-        this.#clockMs = Math.max(this.#clockMs, approval.expiresMs ?? 0)
-        throw expired({ ...approval, given })
-      }
-      const decision = decisionOf(scripted)
+      if (approval && scripted.kind === 'expire') throw expired({ ...approval, given })
+      const decision = decisionOf(scripted, waiting)
       if (decision.kind !== 'approve') return decision
       given.push(decision)
       if (given.length >= (approval?.people ?? 1)) return together(given)
@@ -134,6 +140,20 @@ export class ScriptedPorts implements Ports {
 
   report(view: RunView): void {
     this.view = view
+  }
+
+  /** Moves the clock until a question has waited so long, and tells the reminders of its `remind` on the way. */
+  #waitFor(waiting: Waiting, waitedMs: number): void {
+    const { approval: { remindMs, expiresAfterMs = Infinity } = {}, failure, sinceMs } = waiting
+    const fromMs = this.#clockMs - sinceMs
+    this.#clockMs = Math.max(this.#clockMs, sinceMs + waitedMs)
+    if (remindMs === undefined) return
+    for (let number = 1, dueMs = 0; number <= MOST_REMINDERS; number++) {
+      dueMs += reminderPauseMs(remindMs, number, remindMs)
+      if (dueMs > waitedMs || dueMs >= expiresAfterMs) return
+      const text = `Reminder: the run ${questionText(waiting, dueMs)}`
+      if (dueMs > fromMs) this.notices.push({ step: failure.step, summary: failure.summary, text })
+    }
   }
 
   #nextFor(waiting: Waiting, given: readonly Decision[]): ScriptedDecision {
@@ -162,13 +182,14 @@ export class ScriptedPorts implements Ports {
   }
 }
 
-function decisionOf({ kind, by, comment }: ScriptedDecision): Decision {
-  if (isDecision(kind)) return { kind, by, reason: comment }
+function decisionOf({ kind, by, comment, value }: ScriptedDecision, { approval }: Waiting): Decision {
+  const checked = kind === 'answer' && approval?.answer ? checkAnswer(approval.answer, value) : undefined
+  if (isDecision(kind)) return { kind, by, reason: comment, ...(checked?.ok && { value: checked.value }) }
   throw new Error(`There is no decision "${kind}".`)
 }
 
 function whyImpossible(
-  { kind, step, by }: ScriptedDecision,
+  { kind, step, by, value, afterMs = 0 }: ScriptedDecision,
   { failure, offers, withheld, approval }: Waiting,
   given: readonly Decision[],
 ): string | undefined {
@@ -176,7 +197,11 @@ function whyImpossible(
   if (step !== undefined && !matchesStep(step, here))
     return `the run waits at "${here}", but the test decides about "${step}"`
   if (kind === 'expire') return approval?.expiresMs === undefined ? `nothing expires at "${here}"` : undefined
+  if (afterMs >= (approval?.expiresAfterMs ?? Infinity))
+    return `the question at "${here}" has expired by then`
   if (!isDecision(kind)) return undefined
+  const checked = kind === 'answer' && approval?.answer ? checkAnswer(approval.answer, value) : undefined
+  if (checked?.ok === false) return `the answer at "${here}" is refused: ${checked.message}`
   if (kind === 'approve' && given.some((decision) => isSamePerson(decision.by, by)))
     return `${by} has approved "${here}" already, and it needs ${approval?.people ?? 1} people: name another with "by"`
   if (offers.includes(kind)) return undefined

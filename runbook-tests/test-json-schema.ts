@@ -2,7 +2,14 @@ import { z } from 'zod'
 import type { ActionSpec, Catalogue, JsonSchema } from '../dsl/program/action-spec.ts'
 import { recordOf } from '../dsl/yaml/check-shape.ts'
 import { partial } from './partial-schema.ts'
-import { caseSchema, decisionKinds, failureWords, testFileSchema, waitSchema } from './test-schema.ts'
+import {
+  caseSchema,
+  decisionDetails,
+  decisionKinds,
+  failureWords,
+  testFileSchema,
+  waitSchema,
+} from './test-schema.ts'
 
 /**
  * The JSON Schema of a test file, for editors (draft 7). Answers and arguments have the fields of their action. Only
@@ -83,10 +90,7 @@ function decisionSchema(): JsonSchema {
   const words = decisionKinds.map(
     (kind) => [kind, { type: 'string', description: 'The name of the step.' }] as const,
   )
-  const said = {
-    by: { type: 'string', description: 'The person who decides.' },
-    comment: { type: 'string', description: 'The comment of the person.' },
-  }
+  const said = recordOf(fromZod(decisionDetails)['properties'])
   const properties = { ...Object.fromEntries(words), ...said }
   return { anyOf: [{ enum: decisionKinds }, { type: 'object', properties, additionalProperties: false }] }
 }

@@ -1,4 +1,7 @@
 import { z } from 'zod'
+import { parseDuration, durationRule } from '../dsl/util/duration.ts'
+import { parseMoment } from '../dsl/util/moment.ts'
+import { messageOf } from '../dsl/util/text.ts'
 import type { DecisionKind, StepStatus } from '../workflows/contract/ports.ts'
 import type { RunEnd } from '../workflows/interpreter/run-end.ts'
 
@@ -12,6 +15,7 @@ const defined = (definition: string) => anything.meta({ $ref: `#/definitions/${d
 const decisions: Readonly<Record<DecisionKind, true>> = {
   approve: true,
   confirm: true,
+  answer: true,
   reject: true,
   retry: true,
   skip: true,
@@ -52,8 +56,35 @@ const calls = z.array(defined('call'))
 const inputs = z.record(z.string(), anything)
 const given = z.record(z.string(), anything)
 
-/** A decision with the name of its step, `by` and `comment`. */
-export const decisionSchema = z.record(z.string(), z.string())
+const moment = z.string().superRefine((written, context) => {
+  try {
+    parseMoment(written)
+  } catch (error) {
+    context.addIssue({ code: 'custom', message: messageOf(error) })
+  }
+})
+const startsAt = moment
+  .describe('The time at which the run starts, with Z or an offset. Default: 2026-01-01T00:00Z, a Thursday.')
+  .optional()
+
+/** The keys that a decision may have beside its step. */
+export const decisionDetails = z.object({
+  by: z.string().describe('The person who decides.').default('tester'),
+  comment: z.string().describe('The comment of the person.').default(''),
+  value: z
+    .union([z.string(), z.number(), z.boolean(), z.array(z.string())])
+    .describe('The value of an `answer`. Without it, the default of the question.')
+    .optional(),
+  after: z
+    .string({ error: durationRule })
+    .refine((written) => (parseDuration(written) ?? Infinity) <= 366 * 86_400_000, {
+      error: '"after" must be a duration such as 45m, of at most 366d.',
+    })
+    .describe('How long the run has waited by then: `45m`.')
+    .optional(),
+})
+
+export const isDetail = (key: string): boolean => Object.hasOwn(decisionDetails.shape, key)
 
 export const failureWords = ['fails', 'refused', 'unknown'] as const
 
@@ -92,8 +123,11 @@ export const expectSchema = z.strictObject({
     .optional(),
   notices: z
     .array(text)
-    .describe('All notices in this order: a part of each text, or /a pattern/.')
+    .describe(
+      'All notices in this order, with the reminders of `remind`: a part of each text, or /a pattern/.',
+    )
     .optional(),
+  endsAt: moment.describe('The time at which the run ends. Only waits take time.').optional(),
   steps: z.record(z.string(), z.enum(statuses)).describe('The status of steps at the end.').optional(),
   outputs: z.record(z.string(), anything).describe('Outputs of the run. It may have others.').optional(),
 })
@@ -102,9 +136,12 @@ export const caseSchema = z.strictObject({
   name: text.describe('The name of the test, as a sentence.'),
   inputs: inputs.describe(inputsText).default({}),
   given: given.describe(givenText).default({}),
+  startsAt,
   decide: z
     .array(defined('decision'))
-    .describe('One decision for each time the run waits: `retry`, or `retry: STEP` with `by` and `comment`.')
+    .describe(
+      'One decision for each time the run waits: `retry`, or `retry: STEP` with `by`, `comment`, `value` and `after`.',
+    )
     .default([]),
   expect: expectSchema.describe('The expected result.'),
 })
@@ -115,6 +152,7 @@ export const testFileSchema = z.strictObject({
     .optional(),
   inputs: inputs.describe(inputsText).default({}),
   given: given.describe(givenText).default({}),
+  startsAt,
   tests: z
     .array(defined('test'))
     .min(1, { error: 'A test file needs at least one test.' })

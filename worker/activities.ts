@@ -13,6 +13,7 @@ import { withRedaction, withoutSecrets } from '../activities/common/redact/leavi
 import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
+import { findOpening, type FoundOpening, type OpeningRequest } from '../dsl/expression/waited-time.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { HostLocks, HostLocksRequest, LockHolder } from '../workflows/contract/lock.ts'
 import type {
@@ -60,6 +61,7 @@ type ActionActivity = (request: ActionRequest) => Promise<Json>
 export interface OwnActivities {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
   readonly 'quorate.notify': (request: NotifyRequest) => Promise<NoticeResult>
+  readonly 'quorate.opening': (request: OpeningRequest) => Promise<FoundOpening>
   readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
@@ -86,6 +88,7 @@ export function createActivities(
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
     'quorate.notify': (request) => withRedaction(() => notify(request, options)),
+    'quorate.opening': async (request) => findOpening(request),
     'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
     'quorate.holder': (request) => withRedaction(() => findLockHolder(options.client, request, heartbeats())),
     'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),

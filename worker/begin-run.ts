@@ -10,6 +10,7 @@ import { isUnnamed } from '../dsl/policy/person.ts'
 import { needsName, unanswerable } from '../dsl/policy/policy-fits.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
+import { invalidTimes } from '../dsl/expression/waited-time.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../workflows/contract/run-api.ts'
 import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
@@ -98,6 +99,7 @@ async function withContext(
   const [person, policy] = await Promise.all([by ?? starterOf(client, run), readPolicy()])
   const unmet = [
     ...new Set(unanswerable(loaded.program, policy, person)),
+    ...invalidTimes(loaded.program.steps, loaded.inputs, Date.now()),
     ...(overrides && policy !== undefined && isUnnamed(person) ? [needsName('An override')] : []),
   ]
   if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was touched.`)

@@ -18,7 +18,7 @@ const polled = {
 const attempt = { ...failed, ...timed, ...polled }
 const evidence = {
   entry:
-    'the person, the time, the way it was sent (`door`) and the comment, as the query `evidence` of the run returns them',
+    'the person, the time, the way it was sent (`door`), the comment and the `value` of an answer, as the query `evidence` of the run returns them',
 }
 const command = {
   kind: '`exec`, or `job` for a command that continues by itself and never runs twice',

@@ -1,4 +1,5 @@
 import { lockLabel } from '../../dsl/program/lock.ts'
+import { decisionText } from '../../dsl/policy/decision-names.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent, EventData, Output } from '../record/event.ts'
@@ -116,15 +117,15 @@ function person(
   name: 'person.asked' | 'person.decided' | 'person.refused' | 'person.unanswered',
   entry: unknown,
 ): string {
-  const { by = 'somebody', signer, decision = '', comment, why, summary = '', message } = texts(entry)
+  const { by = 'somebody', signer, decision = '', value, comment, why, summary = '', message } = texts(entry)
   const signed = signer === undefined ? '' : `, signed by ${signer}`
   switch (name) {
     case 'person.asked':
       return `asks: ${summary}${after(message)}`
     case 'person.decided':
-      return `${by} decided ${decision}${signed}${after(comment)}`
+      return `${by} decided ${decisionText(decision, value)}${signed}${after(comment)}`
     case 'person.refused':
-      return `${by} was not allowed to decide ${decision}${signed}${after(why)}`
+      return `${by} was not allowed to decide ${decisionText(decision, value)}${signed}${after(why)}`
     case 'person.unanswered':
       return `nobody answered in time${after(message)}`
   }

@@ -89,7 +89,7 @@ function waitBars(
   endedMs: number,
 ): readonly Bar[] {
   if (askedMs === undefined) return []
-  const label = `${what === 'approval' || what === 'manual' ? what : 'decision'}: ${summary ?? step ?? ''}`
+  const label = `${what === 'approval' || what === 'manual' || what === 'value' ? what : 'decision'}: ${summary ?? step ?? ''}`
   return [{ kind: 'waiting', status: 'waiting', fromMs: askedMs, toMs: settledMs ?? endedMs, label }]
 }
 

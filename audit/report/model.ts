@@ -151,6 +151,8 @@ export interface DecisionReport {
   readonly message?: string
   readonly roles?: readonly string[] | undefined
   readonly people?: number | undefined
+  /** The values that the question allowed, in sentences. */
+  readonly allows?: string | undefined
   readonly askedMs?: number
   /** The time of the last accepted answer, or of the timeout. */
   readonly settledMs?: number
@@ -162,6 +164,8 @@ export interface DecisionReport {
 export interface AnswerOfPerson {
   readonly atMs: number
   readonly decision: string
+  /** The value of an `answer`. */
+  readonly value?: string | undefined
   readonly accepted: boolean
   readonly by: string
   /** The client that sent the answer, such as `cli`. */

@@ -25,7 +25,7 @@ export function peopleCollector() {
       const atMs = momentOf(entry)
       switch (entry.kind) {
         case 'asked': {
-          const { ask, step, summary, what, message, by: roles, people } = entry
+          const { ask, step, summary, what, message, by: roles, people, allows } = entry
           Object.assign(decisionOn(ask, step), {
             summary,
             what,
@@ -33,6 +33,7 @@ export function peopleCollector() {
             askedMs: atMs,
             roles,
             people,
+            allows,
           })
           return
         }
@@ -55,8 +56,8 @@ export function peopleCollector() {
 }
 
 function answerOf(entry: DecisionEntry, atMs: number): AnswerOfPerson {
-  const { decision, outcome, by, door, identity, signer, comment, why } = entry
-  return { atMs, decision, by, door, comment, accepted: outcome === 'accepted', identity, signer, why }
+  const { decision, value, outcome, by, door, identity, signer, comment, why } = entry
+  return { atMs, decision, value, by, door, comment, accepted: outcome === 'accepted', identity, signer, why }
 }
 
 /** Checks only that the entry has a kind and a time, because a worker of Quorate wrote it. */

@@ -126,7 +126,7 @@ function decisionSection({ decisions }: Report): Section {
 }
 
 function decisionBlocks(decision: Report['decisions'][number]): Blocks {
-  const { step, summary, what, message: text, roles, people, askedMs, answers, unanswered } = decision
+  const { step, summary, what, message: text, roles, people, allows, askedMs, answers, unanswered } = decision
   return [
     heading(summary ?? step ?? answers[0]?.decision ?? own('question')),
     askedMs !== undefined &&
@@ -141,9 +141,11 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
       ),
     // A runbook marks bold text with `**`.
     text !== undefined && message(text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
+    allows !== undefined && note(phrase`${allows}`),
     list([
       ...answers.map((one) => [
         phrase`${one.by}: ${one.decision}`,
+        one.value !== undefined && phrase` with the value “${one.value}”`,
         one.comment && phrase` “${one.comment}”`,
         !one.accepted && phrase`, ${label(statuses.refused)}`,
         one.why && phrase`: ${one.why}`,

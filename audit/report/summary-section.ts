@@ -88,6 +88,7 @@ function decided({ decisions }: Report): Text {
         .map(({ summary, ...one }) => [
           phrase`${one.by}: ${one.decision}`,
           summary && phrase` “${summary}”`,
+          one.value !== undefined && phrase` with the value “${one.value}”`,
           one.comment && phrase`, with the comment “${one.comment}”`,
           originOf(one),
         ]),

@@ -41,12 +41,15 @@ export async function decideByCommand(
   caller: Caller,
   command: Extract<ChatCommand, { readonly kind: 'decide' }>,
 ): Promise<void> {
-  const { decision, comment, typed } = command
+  const { decision, comment, typed, value } = command
   const run = await findAllowedRun(gateway, caller, 'decide', command.run)
   if (run === undefined) return
+  if (value !== undefined && (value === run.id || run.id.endsWith(`-${value}`)) && command.run === undefined)
+    throw new Rejected(`"${value}" names the run. Say "answer ${run.id} VALUE". Nothing was decided.`)
   const argument = {
     ...(comment === '' ? {} : { comment }),
     ...(typed !== undefined && { typed }),
+    ...(value !== undefined && { value }),
   }
   if (decision === 'pause' || decision === 'resume') return send(gateway, caller, { run, decision, argument })
   const shown = gateway.questions

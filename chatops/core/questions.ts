@@ -5,7 +5,7 @@ import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
 import { findDeciders } from './mentions.ts'
 import { plainMessage } from '../message/message.ts'
-import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
+import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { answeredMessage, askedLines, questionMessage, questionTitle } from '../message/question-message.ts'
 
@@ -36,9 +36,10 @@ async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace)
   const { messenger, platformStore, questions, remindAfterMs } = gateway
   const key = keyOf(run, place)
   const { shownMs = Date.now(), title = '' } = questions.get(key) ?? {}
+  const { remindMs } = run.status?.view.waiting?.approval ?? {}
   let [due, waitedMs] = [0, 0]
-  while (shownMs + waitedMs + reminderPauseMs(remindAfterMs, due + 1) <= Date.now())
-    waitedMs += reminderPauseMs(remindAfterMs, ++due)
+  while (shownMs + waitedMs + reminderPauseMs(remindAfterMs, due + 1, remindMs) <= Date.now())
+    waitedMs += reminderPauseMs(remindAfterMs, ++due, remindMs)
   if (due === 0 || typeof platformStore.posted(`${key}/${due}`) === 'object') return
   const message = plainMessage(`Still waiting after ${elapsed(waitedMs)}: ${title}`)
   await messenger.post(

@@ -37,6 +37,12 @@ test.each<[string, ChatCommand]>([
     { kind: 'decide', decision: 'reject', run: 'etcd-migrate-node-demo-kfwtz', comment: 'not at noon' },
   ],
   ['confirm type=h2 done', { kind: 'decide', decision: 'confirm', typed: 'h2', comment: 'done' }],
+  ['answer etcd-2', { kind: 'decide', decision: 'answer', value: 'etcd-2', comment: '' }],
+  [
+    'answer kfwtz “a b” because it fits',
+    { kind: 'decide', decision: 'answer', run: 'kfwtz', value: 'a b', comment: 'it fits' },
+  ],
+  ['answer', { kind: 'decide', decision: 'answer', comment: '' }],
   ['yes', { kind: 'answer', yes: true }],
   ['No', { kind: 'answer', yes: false }],
   ['enroll bcdf-ghjk', { kind: 'enrol', code: 'bcdf-ghjk' }],

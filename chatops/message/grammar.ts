@@ -20,6 +20,8 @@ export type ChatCommand =
       readonly comment: string
       /** The text that some questions require with `confirm`. */
       readonly typed?: string | undefined
+      /** The value of an `answer`. */
+      readonly value?: string
     }
   /** Yes or no to the last plan. */
   | { readonly kind: 'answer'; readonly yes: boolean }
@@ -56,6 +58,10 @@ export const usages: Readonly<Record<string, Usage>> = {
   approve: { usage: 'approve [RUN] [COMMENT]', does: 'approve what a run asks' },
   reject: { usage: 'reject [RUN] [WHY]', does: 'reject what a run asks; its step fails with your reason' },
   confirm: { usage: 'confirm [RUN] [type=TEXT] [COMMENT]', does: 'confirm that a manual task is done' },
+  answer: {
+    usage: 'answer [RUN] VALUE [because WHY]',
+    does: 'give the value that a run asks for; put a value with blanks in quotation marks',
+  },
   retry: { usage: 'retry [RUN]', does: 'try the failed step again' },
   skip: { usage: 'skip [RUN]', does: 'continue without the failed step' },
   rollback: { usage: 'rollback [RUN] [WHY]', does: 'undo the completed steps, newest first' },
@@ -101,6 +107,8 @@ export function parse(text: string): Parsed {
       return parseOne(name, rest, (about) => ({ kind: 'help', about }))
     case 'enrol':
       return parseOne(name, rest, (code) => (code === undefined ? undefined : { kind: 'enrol', code }))
+    case 'answer':
+      return parseAnswer(rest)
     default:
       return isDecision(name) ? parseDecision(name, rest) : unknownCommand(first.text)
   }
@@ -158,13 +166,35 @@ function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Parsed {
   const [runbook, ...rest] = words
   if (runbook === undefined || runbook.text.includes('='))
     return invalid(`The runbook is missing. Write: ${usageOf(kind)}.`)
-  const because = rest.findIndex(({ text, quoted }) => !quoted && text.toLowerCase() === 'because')
-  const reason = because === -1 ? '' : joined(rest.slice(because + 1))
-  const inputs = inputsOf(kind, because === -1 ? rest : rest.slice(0, because))
+  const [given, reason] = splitReason(rest)
+  const inputs = inputsOf(kind, given)
   if (typeof inputs === 'string') return invalid(inputs)
   return {
     ok: true,
     command: { kind, runbook: runbook.text, inputs, ...(reason === '' ? {} : { reason }) },
+  }
+}
+
+function splitReason(words: readonly Word[]): readonly [before: readonly Word[], reason: string] {
+  const because = words.findIndex(({ text, quoted }) => !quoted && text.toLowerCase() === 'because')
+  return because === -1 ? [words, ''] : [words.slice(0, because), joined(words.slice(because + 1))]
+}
+
+/** A single word is the value, because a value such as `etcd-2` looks like a run. No word means the default. */
+function parseAnswer(words: readonly Word[]): Parsed {
+  const [given, comment] = splitReason(words)
+  const [value, run, ...more] = given.toReversed()
+  if (more.length > 0 || value?.text === '' || (run !== undefined && (run.quoted || !looksLikeRun(run.text))))
+    return invalid(`Write: ${usageOf('answer')}. Put a value with blanks in quotation marks.`)
+  return {
+    ok: true,
+    command: {
+      kind: 'decide',
+      decision: 'answer',
+      run: run?.text,
+      comment,
+      ...(value && { value: value.text }),
+    },
   }
 }
 

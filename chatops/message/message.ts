@@ -35,7 +35,8 @@ export interface Choice {
   readonly danger?: true
 }
 
-export const choiceWords = ['yes', 'no', ...answerNames] as const
+/** The value of an `answer` is typed, so it has no button. */
+export const choiceWords = ['yes', 'no', ...answerNames.filter((name) => name !== 'answer')] as const
 
 export type ChoiceWord = (typeof choiceWords)[number]
 

@@ -1,3 +1,4 @@
+import { decisionText } from '../../dsl/policy/decision-names.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { markdownLines } from './markdown.ts'
@@ -20,9 +21,12 @@ export function questionMessage(waiting: Waiting, run: string): Message {
         Object.entries(withheld).map(([kind, why]) => item(`${kind} is not possible: ${why}`)),
       typed !== undefined &&
         text('To confirm it, say to me: ', { kind: 'code', text: `confirm ${run} type="${typed}"` }),
+      offers.includes('answer') &&
+        text('To answer, say to me: ', { kind: 'code', text: `answer ${run} VALUE` }),
     ),
     choices: offers
       // A text that has to be typed cannot be clicked.
+      .filter((kind) => kind !== 'answer')
       .filter((kind) => kind !== 'confirm' || typed === undefined)
       .map(choiceOf),
   }
@@ -46,9 +50,9 @@ export function answeredMessage(
   asked: readonly Line[],
   decisions: readonly DecisionEntry[] | undefined,
 ): Message {
-  const answers = decisions?.map(({ decision, by, door, comment, signer }) => {
+  const answers = decisions?.map(({ decision, value, by, door, comment, signer }) => {
     const client = door.startsWith('chat:') ? '' : ` (${door}${signer === undefined ? ', not signed' : ''})`
-    return `${decidedTexts[decision] ?? decision} by ${by}${client}${comment === '' ? '' : `: ${comment}`}`
+    return `${decisionText(decidedTexts[decision] ?? decision, value)} by ${by}${client}${comment === '' ? '' : `: ${comment}`}`
   })
   const lines =
     answers === undefined
@@ -69,19 +73,22 @@ const decidedTexts: Readonly<Partial<Record<string, string>>> = {
   approve: 'approved',
   reject: 'rejected',
   confirm: 'confirmed',
+  answer: 'answered',
   retry: 'retried',
   skip: 'skipped',
   rollback: 'rolled back',
   abort: 'aborted',
 }
 
-const choiceOf = (kind: DecisionKind): Choice => ({
+type Clickable = Exclude<DecisionKind, 'answer'>
+
+const choiceOf = (kind: Clickable): Choice => ({
   word: kind,
   label: labels[kind],
   ...(kind === 'abort' || kind === 'rollback' ? { danger: true } : {}),
 })
 
-const labels: Readonly<Record<DecisionKind, string>> = {
+const labels: Readonly<Record<Clickable, string>> = {
   approve: 'Approve',
   reject: 'Reject',
   confirm: 'It is done',

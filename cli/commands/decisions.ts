@@ -11,6 +11,11 @@ const reason: FlagSpec = { type: 'string', short: 'r', value: 'TEXT', help: 'the
 const step: FlagSpec = { type: 'string', value: 'STEP', help: 'decide only if the run waits at this step' }
 const ask: FlagSpec = { type: 'string', value: 'N', help: 'decide only if the run waits with this question' }
 const typed: FlagSpec = { type: 'string', value: 'TEXT', help: 'the text that the run asks you to type' }
+const value: FlagSpec = {
+  type: 'string',
+  value: 'VALUE',
+  help: 'the answer; without it, the default of the question',
+}
 const details = `${runHelp}
 
 The decision answers the current question of the run, and is refused if the run asks something else by then. It is
@@ -25,6 +30,7 @@ export const decisions: readonly Command[] = [
   decision('approve', 'approve what a run asks for', answer),
   decision('reject', 'reject what a run asks for; its step fails with your comment', answer),
   decision('confirm', 'confirm that the manual work is done', { ...answer, type: typed }),
+  decision('answer', 'give the value that a run asks for', { ...answer, value }),
   decision('retry', 'retry the failed step', answer),
   decision('skip', 'continue without the failed step', answer),
   decision('rollback', 'undo the steps of a run, newest first', answer),
@@ -59,7 +65,7 @@ export const cancel: Command = {
 function decision(name: UpdateName, summary: string, flags: Command['flags']): Command {
   return {
     name,
-    usage: `[RUN]${flags['type'] === undefined ? '' : ' [--type TEXT]'} [--comment TEXT]`,
+    usage: `[RUN]${flags['type'] === undefined ? '' : ' [--type TEXT]'}${flags['value'] === undefined ? '' : ' [--value VALUE]'} [--comment TEXT]`,
     summary,
     details,
     flags,
@@ -90,11 +96,15 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
     throw new UsageError(
       `--ask is "${number}", but must be the number of a question. \`quorate show\` prints it.`,
     )
+  // An empty variable of a script must not choose the default.
+  if (flags.text('value') === '')
+    throw new UsageError('--value is empty. To answer with the default, leave it out.')
   return withoutMissing({
     comment: flags.text('comment') ?? flags.text('reason'),
     step: flags.text('step'),
     ask: number === undefined ? undefined : Number(number),
     typed: flags.text('type'),
+    value: flags.text('value'),
   })
 }
 

@@ -88,7 +88,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Try it': ['demo', 'up', 'down', 'lab'],
   Start: ['runbooks', 'plan', 'run', 'fleet', 'link'],
   Watch: ['runs', 'show', 'watch'],
-  Answer: ['approve', 'reject', 'confirm', 'retry', 'skip', 'rollback', 'abort'],
+  Answer: ['approve', 'reject', 'confirm', 'answer', 'retry', 'skip', 'rollback', 'abort'],
   Stop: ['pause', 'resume', 'cancel'],
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit'],

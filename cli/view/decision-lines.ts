@@ -1,3 +1,4 @@
+import { decisionText } from '../../dsl/policy/decision-names.ts'
 import { afterColon } from '../../dsl/util/text.ts'
 import type { RunEvidence } from '../../workflows/contract/run-api.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
@@ -43,12 +44,12 @@ function entryLines(entry: EvidenceEntry, all: readonly EvidenceEntry[]): readon
 }
 
 function decidedText(entry: DecisionEntry, all: readonly EvidenceEntry[]): string {
-  const { by, identity, signer, door, decision, ask, comment, outcome, why } = entry
+  const { by, identity, signer, door, decision, value, ask, comment, outcome, why } = entry
   const asked = all.find((other) => other.kind === 'asked' && other.ask === ask)
-  const about = asked?.kind === 'asked' ? ` "${asked.summary}"` : ''
+  const about = asked?.kind === 'asked' ? `${value === undefined ? '' : ' to'} "${asked.summary}"` : ''
   // A client such as the chat bot sends decisions of other people.
   const sent = identity === undefined || identity === by ? door : `${door}, sent by ${identity}`
   const via = signer === undefined ? sent : `${sent}, signed by ${signer}`
-  const text = `${decision}${about} by ${by} (${via})${afterColon(comment)}`
+  const text = `${decisionText(decision, value)}${about} by ${by} (${via})${afterColon(comment)}`
   return plainLine(outcome === 'accepted' ? text : `refused: ${text}. ${why ?? ''}`)
 }

@@ -77,8 +77,8 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
   }
   const send = async ({ choice, comment }: Extract<PromptEffect, { kind: 'decide' }>): Promise<void> => {
     if (controls === undefined) return
-    const text = choice.types === undefined ? { comment } : { typed: comment }
-    const argument = { ...choice.bound, ...(comment === '' ? {} : text) }
+    const field = choice.decision === 'answer' ? 'value' : choice.types === undefined ? 'comment' : 'typed'
+    const argument = { ...choice.bound, ...(comment === '' ? {} : { [field]: comment }) }
     setPrompt({ kind: 'idle', said: await answerTo(() => controls.decide(choice.decision, argument)) })
     draw()
   }

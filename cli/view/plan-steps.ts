@@ -38,6 +38,7 @@ const marks = {
 function markFor(step: PlannedStep, plan: Plan): StepRow['mark'] {
   if (isRefused(step, plan)) return marks.refused
   if (step.asks !== undefined) return marks.person
+  if (step.kind === 'wait' && step.said !== undefined) return marks.waits
   if (groupKinds.has(step.kind)) return marks.group
   if (step.effect !== undefined && step.effect !== 'read') return marks.change
   if (step.gate !== undefined && (step.gate.holds !== true || step.certainty !== 'sure')) return marks.waits

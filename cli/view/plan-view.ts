@@ -91,12 +91,12 @@ function membershipLines({ membership }: Plan, options: LineOptions): readonly s
 
 const signs = { added: '+', removed: '-', changed: '~' } as const
 
-function askedText({ summary, message, by, people = 1 }: Plan['approvals'][number]): string {
+function askedText({ summary, message, by, people = 1, allows }: Plan['approvals'][number]): string {
   const who = [
     ...(people > 1 ? [`${people} people`] : []),
     ...(by === undefined ? [] : [`as ${by.join(' or ')}`]),
   ]
-  return `${summary}${who.length === 0 ? '' : ` (${who.join(', ')})`}: ${message}`
+  return `${summary}${who.length === 0 ? '' : ` (${who.join(', ')})`}: ${message}${allows === undefined ? '' : ` ${allows}`}`
 }
 
 function durationLines({ durations, verdict }: Plan, options: LineOptions): readonly string[] {

@@ -7,7 +7,7 @@ import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 /** The state of the prompt below a run. `press` changes it and returns the effect of a key. */
 export type Prompt =
   | { readonly kind: 'idle'; readonly said?: Said }
-  /** The person types an optional comment. */
+  /** The person types an optional comment, or the text or the value that the question needs. */
   | { readonly kind: 'typing'; readonly choice: PromptChoice; readonly text: string }
   /** The person confirms a decision that is hard to undo. */
   | { readonly kind: 'confirming'; readonly choice: PromptChoice; readonly text: string }
@@ -52,6 +52,7 @@ const letters: Readonly<Record<string, readonly UpdateName[]>> = {
   a: ['abort'],
   y: ['approve'],
   c: ['confirm'],
+  e: ['answer'],
   n: ['reject'],
   p: ['pause', 'resume'],
 }
@@ -63,6 +64,7 @@ export const decisionWords: Readonly<Record<UpdateName, string>> = {
   abort: 'abort',
   approve: 'approve (yes)',
   confirm: 'confirm (done)',
+  answer: 'answer',
   reject: 'reject (no)',
   pause: 'pause',
   resume: 'resume',
@@ -213,6 +215,7 @@ function consequenceOf(decision: UpdateName, takesBack: readonly string[]): stri
     case 'approve':
       return 'The run continues.'
     case 'confirm':
+    case 'answer':
     case 'retry':
     case 'skip':
     case 'reject':

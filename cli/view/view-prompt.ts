@@ -12,10 +12,11 @@ export function promptLines(prompt: Prompt, run: RunSnapshot, options: LineOptio
       return ['', ...saidLines(prompt, options), ...keyLines(run, options)]
     case 'typing': {
       const { decision, about, types } = prompt.choice
+      const wanted = decision === 'answer' ? 'type the value' : types && `type "${types}"`
       const input =
-        types === undefined
+        wanted === undefined
           ? 'comment? (optional; Enter sends, Esc goes back)'
-          : `type "${types}" (Enter sends, Esc goes back)`
+          : `${wanted} (Enter sends, Esc goes back)`
       const ask = `${capitalized(decisionWords[decision])}${about && ` ${about}`}: ${input}`
       return [
         '',

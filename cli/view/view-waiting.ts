@@ -58,7 +58,7 @@ function questionLines(run: RunSnapshot, waiting: Waiting, options: ViewOptions)
 
 function answerOf({ approval }: Waiting): string {
   if (!approval) return 'a decision'
-  return approval.manual ? 'manual work' : 'an approval'
+  return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
 }
 
 function failureLines({ failure }: Waiting, { columns, colour }: ViewOptions): readonly string[] {
@@ -103,6 +103,7 @@ function offerLines(
     approve: 'approve and continue; --comment TEXT is recorded',
     reject: `${approval?.manual ? 'the work is not possible' : 'reject'}: the step fails with your --comment TEXT`,
     confirm: `the work is done${approval?.typed === undefined ? '' : `, with --type ${plainLine(approval.typed)}`}; --comment TEXT is recorded`,
+    answer: `give the value with --value VALUE${approval?.answer?.default === undefined ? '' : ', or take the default'}; --comment TEXT is recorded`,
     retry: anew === undefined ? 'retry the step' : `start again: ${anew}`,
     skip: 'continue without the step',
     rollback:

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { WorkflowHandle } from '@temporalio/client'
-import { approve, program, undoneBy, uses } from '../../test/replay/build.ts'
+import { approve, ask, program, undoneBy, uses } from '../../test/replay/build.ts'
 import {
   failing,
   startTemporalWorld,
@@ -116,6 +116,22 @@ here('on a terminal', () => {
     expect(drawnLast(person.raw())).toMatch(/Rolled back by ann@desk \(disk is gone\)/)
     expect(person.raw()).toContain('\u001b[?25h')
     expect((await statusOf(run)).view.phase).toBe('rolledBack')
+  })
+
+  test('a value is typed at the keys, and a wrong one leaves the question open', async () => {
+    world.offer(
+      program('choosing', [ask('which', 'Which?', '${{ ["prune", "grow"] }}')]),
+      {},
+      { hash: 'ab'.repeat(32) },
+    )
+    const run = await world.start('choosing')
+    await untilWaiting(run)
+    const person = watch(`watch ${run.workflowId}`)
+    await person.on(/one of "prune", "grow".*e answer/s, 'e')
+    await person.on('type the value', 'burn\r')
+    await person.on('"burn" is not allowed', 'egrow\r')
+    expect(await person.ended).toBe(0)
+    expect((await statusOf(run)).view.steps[0]?.note).toBe('answered “grow” by ann@desk')
   })
 
   test('a long question is shown from its top and scrolls, with only the keys that the policy allows', async () => {

@@ -71,7 +71,7 @@ function checkAround(context: CompileContext, key: string): void {
 
 /** A run asks one question at a time, and its steps are undone in the order in which they ran. */
 function checkParallel(context: CompileContext): void {
-  for (const key of ['approve', 'manual'])
+  for (const key of ['approve', 'manual', 'ask'])
     rejectKey(context, key, {
       code: 'STEP_KEY',
       message: 'Parallel steps cannot ask a person, because a run asks only one question at a time.',
@@ -92,7 +92,7 @@ function checkParallel(context: CompileContext): void {
 
 /** Steps in `always` are not undone, and nobody decides about them. */
 function checkAlways(context: CompileContext): void {
-  for (const key of ['approve', 'manual']) {
+  for (const key of ['approve', 'manual', 'ask']) {
     const message = 'Steps inside "always" cannot ask a person, because the run may have ended.'
     rejectKey(context, key, { code: 'STEP_KEY', message })
   }

@@ -26,7 +26,8 @@ function compileInput(compiler: Compiler, { key, value: node }: YamlEntry): Inpu
   return undefined
 }
 
-function specFrom(compiler: Compiler, node: YamlNode, source: InputSource): InputSpec {
+/** Compiles the declaration of an input, or of the answer to a question. */
+export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource): InputSpec {
   const { type, description, pattern, values } = source
   const defaultNode = childOf(node, 'default')
   checkKeys(compiler, node, source)

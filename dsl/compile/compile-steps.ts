@@ -1,6 +1,6 @@
 import { scopeAfter } from './absent.ts'
 import { compileAround } from './compile-around.ts'
-import { approveBody, manualBody } from './compile-asking.ts'
+import { approveBody, askBody, manualBody } from './compile-asking.ts'
 import { gateBody, usesBody } from './compile-call.ts'
 import { callBody } from './compile-callee.ts'
 import { compileCondition } from './compile-expression.ts'
@@ -159,6 +159,7 @@ const bodies: {
   set: setBody,
   approve: approveBody,
   manual: manualBody,
+  ask: askBody,
   call: callBody,
   wait: waitBody,
   notify: notifyBody,

@@ -1,3 +1,4 @@
+import { compileTime } from './compile-time.ts'
 import { compileTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import { durationHint, durationText, parseDuration } from '../util/duration.ts'
@@ -9,6 +10,12 @@ import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 export function waitBody(context: CompileContext): StepBody {
   const duration = childOf(context.node, 'wait')
+  if (duration?.kind === 'map')
+    return {
+      fields: { kind: 'wait', time: compileTime(context, duration) },
+      scope: context.scope,
+      changes: false,
+    }
   const waitMs = compileDuration(context, duration, 'wait')
   if (waitMs?.kind === 'literal' && duration !== undefined)
     checkLength(context.compiler, duration, Number(waitMs.value))
@@ -35,7 +42,11 @@ export function compileDuration(
   if (template.kind === 'literal' && type.kind === 'dyn') return undefined
   if (type.kind === 'int' || type.kind === 'dyn') return template
   const message = `"${key}" must be a duration such as 10s, or an expression that returns one, not ${typeText(type)}.`
-  const hint = template.kind === 'literal' ? durationHint(node.value) : undefined
+  const isTime = key === 'wait' && /\d:\d\d/.test(node.value)
+  const cure = isTime
+    ? 'For a time of day, write "until" or "window" under "wait".'
+    : durationHint(node.value)
+  const hint = template.kind === 'literal' ? cure : undefined
   complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
   return undefined
 }

@@ -16,6 +16,7 @@ import {
 import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import type { Program, Step } from '../program/program.ts'
+import { rejectionsOf } from './rejections.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { nameOnItsLine } from '../yaml/name-line.ts'
 import { rewrittenValues } from '../yaml/rewritten-values.ts'
@@ -87,6 +88,7 @@ function programOf(
     inputs,
     effect,
     steps,
+    ...rejectionsOf(steps),
     outputs: outputs.templates,
     ...(cluster !== undefined && { cluster }),
     ...(lock && { lock }),

@@ -268,6 +268,7 @@ export const stepSchemas = {
   }),
   approve: z.strictObject({ approve: waitingKeys.approve, ...anyStep }),
   manual: z.strictObject({ manual: waitingKeys.manual, ...anyStep }),
+  ask: z.strictObject({ ask: waitingKeys.ask, ...anyStep }),
   wait: z.strictObject({ wait: waitingKeys.wait, ...anyStep }),
 } as const
 
@@ -277,6 +278,7 @@ export const stepKinds: readonly StepKind[] = [
   'gate',
   'assert',
   'approve',
+  'ask',
   'call',
   'end',
   'forEach',

@@ -93,6 +93,7 @@ const names: Readonly<Record<StepKind, string>> = {
   wait: 'a wait step',
   notify: 'a notify step',
   manual: 'a manual step',
+  ask: 'an ask step',
 }
 
 function shaped<Kind extends StepKind>(

@@ -1,5 +1,7 @@
 import { z } from 'zod'
 import { oneOrMoreRoles } from '../policy/policy.ts'
+import { answerTypes } from '../program/answer.ts'
+import { inputSchema } from './input-schema.ts'
 import { durationRule } from '../util/duration.ts'
 
 /** A duration or a template. The compiler checks the value. */
@@ -12,7 +14,26 @@ const question = {
   expires: durationTemplate
     .describe('The step fails if nobody answers in this time: a duration, or an expression that returns one.')
     .optional(),
+  remind: durationTemplate
+    .describe(
+      'The time between two reminders of the open question: a duration, or an expression that returns one.',
+    )
+    .optional(),
 }
+
+const time = z.strictObject({
+  until: z
+    .string()
+    .describe('A date and a time of day: `2027-03-01T02:00Z`. Without Z or an offset it needs `zone`.')
+    .optional(),
+  window: z
+    .string()
+    .describe(
+      'Hours in which the run may go on: `02:00-04:00`, `Sat,Sun 02:00-04:00`, `Mon-Fri 22:00-06:00`.',
+    )
+    .optional(),
+  zone: z.string().describe('The time zone: `UTC`, or a name such as `Europe/Berlin`.').optional(),
+})
 
 /** The keys of the steps that wait for a person or for a time. */
 export const waitingKeys = {
@@ -30,7 +51,34 @@ export const waitingKeys = {
       ...question,
     })
     .describe('Waits until a person approves. If the person rejects, the step fails with their comment.'),
-  wait: durationTemplate.describe('How long to wait: a duration, or an expression that returns one.'),
+  ask: z
+    .strictObject({
+      message: z.string().min(1).describe('The question, as Markdown.'),
+      // The compiler checks the type, because it can explain why the other types of inputs are refused.
+      type: z
+        .string()
+        .meta({
+          enum: answerTypes,
+          description: 'The type of the answer. Default: `enum` with `values`, else `string`.',
+        })
+        .optional(),
+      values: z
+        .union([z.array(z.unknown()), z.string()])
+        .describe('The values to choose from: a list of strings, or an expression that returns one.')
+        .optional(),
+      default: z
+        .unknown()
+        .describe('The value if a person answers without one. An expiry does not use it.')
+        .optional(),
+      ...inputSchema.pick({ pattern: true, min: true, max: true }).shape,
+      ...question,
+    })
+    .describe('Waits until a person gives a value, which later steps read as `steps.ID.answer`.'),
+  wait: z
+    .union([durationTemplate, time], { error: durationRule })
+    .describe(
+      'How long to wait: a duration, an expression that returns one, or a map with `until` or `window`.',
+    ),
   manual: z
     .strictObject({
       message: z.string().min(1).describe('What a person must do by hand, as Markdown.'),

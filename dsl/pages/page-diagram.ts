@@ -71,6 +71,7 @@ class Chart {
       case 'assert':
         return ['{', '}']
       case 'approve':
+      case 'ask':
         return ['[/', '/]']
       case 'end':
       case 'wait':

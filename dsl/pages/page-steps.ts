@@ -1,3 +1,5 @@
+import { answerRule } from '../program/answer.ts'
+import type { AskStep, QuestionStep, WaitStep } from '../program/waiting-steps.ts'
 import { durationText } from '../util/duration.ts'
 import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
 import type { Effect, ForEachStep, Program, Step, Template } from '../program/program.ts'
@@ -40,6 +42,8 @@ function kindOf({ actions }: Program, step: Step): string {
       return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
     case 'approve':
       return ' · approval by a person'
+    case 'ask':
+      return ' · question to a person'
     case 'manual':
       return ' · manual step'
     case 'assert':
@@ -47,7 +51,7 @@ function kindOf({ actions }: Program, step: Step): string {
     case 'notify':
       return ' · notice'
     case 'wait':
-      return ` · waits ${durationCode(step.waitMs)}`
+      return ` · waits ${waitedFor(step)}`
     case 'forEach':
       return loopText(step)
     case 'parallel':
@@ -97,6 +101,7 @@ function notesOfKind(step: Step): readonly string[] {
         ({ that, else: otherwise }) => `${expressionCode(that)}, else: ${proseOf(otherwise)}`,
       )
     case 'approve':
+    case 'ask':
       return [`Question: ${proseOf(step.message)}`, ...questionNotes(step)]
     case 'manual':
       return [`To do: ${proseOf(step.message)}`, ...questionNotes(step)]
@@ -123,9 +128,25 @@ function notesOfKind(step: Step): readonly string[] {
 const assignments = (templates: Readonly<Record<string, Template>>): readonly string[] =>
   Object.entries(templates).map(([name, template]) => `${code(name)} = ${codeOf(template)}`)
 
-function questionNotes(step: Extract<Step, { readonly kind: 'approve' | 'manual' }>): readonly string[] {
-  const { by, expiresMs } = step
+function waitedFor({ waitMs, time: { until, window, zone } = {} }: WaitStep): string {
+  const where = zone ? ` in ${codeOf(zone)}` : ''
+  if (window) return `for the window ${codeOf(window)}${where}`
+  return until ? `until ${codeOf(until)}${where}` : waitMs ? durationCode(waitMs) : ''
+}
+
+function answerNotes({ answer, values, default: otherwise }: AskStep): readonly string[] {
   return [
+    values
+      ? `The answer is one of ${codeOf(values)}`
+      : proseOf({ kind: 'literal', value: answerRule(answer).slice(0, -1) }),
+    ...(otherwise ? [`The default is ${codeOf(otherwise)}`] : []),
+  ]
+}
+
+function questionNotes(step: QuestionStep): readonly string[] {
+  const { by, expiresMs, remindMs } = step
+  return [
+    ...(step.kind === 'ask' ? answerNotes(step) : []),
     ...(by === undefined ? [] : [`Only the role ${by.join(' or ')} may answer`]),
     ...(step.kind === 'approve' && step.people !== undefined
       ? [`${step.people} different people must approve`]
@@ -136,6 +157,7 @@ function questionNotes(step: Extract<Step, { readonly kind: 'approve' | 'manual'
     ...(step.kind === 'manual' && step.confirm !== undefined
       ? [`To confirm, the person types ${codeOf(step.confirm)}`]
       : []),
+    ...(remindMs === undefined ? [] : [`Reminds people every ${durationCode(remindMs)}`]),
     ...(expiresMs === undefined ? [] : [`Fails if nobody answers within ${durationCode(expiresMs)}`]),
   ]
 }

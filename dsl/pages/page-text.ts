@@ -56,6 +56,8 @@ export function titleOf(step: Step, actions: Program['actions'], of: (template: 
       return text('check')
     case 'approve':
       return text('approval')
+    case 'ask':
+      return text('question')
     case 'notify':
       return text('tell people')
     case 'wait':

@@ -139,6 +139,9 @@ function approvalsAndChecks({ steps, actions }: Program): string {
   const skippable = all.filter((step) => step.skippable).map((step) => titleOf(step, actions, proseOf))
   return [
     ...approvals.map((step) => `The run asks for approval: ${proseOf(step.message)}`),
+    ...all.flatMap((step) =>
+      step.kind === 'ask' ? [`The run asks for a value: ${proseOf(step.message)}`] : [],
+    ),
     ...(errors.length === 0 ? [] : ['The run ends before any change with these errors:', errors.join('\n')]),
     'If a later step fails, the run pauses and offers `retry`, `abort` and, if there is something to undo, `rollback`.',
     ...(skippable.length === 0 ? [] : [`It also offers \`skip\` for: ${skippable.join('; ')}.`]),

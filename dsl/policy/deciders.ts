@@ -13,7 +13,3 @@ export const mayDecide = (person: string, deciders: Deciders | undefined): boole
   deciders === undefined ||
   (deciders.among.every((people) => isAmong(person, people)) &&
     !deciders.except.some((other) => isSamePerson(person, other)))
-
-/** The pause before a reminder, counted from 1. It doubles up to a day. */
-export const reminderPauseMs = (firstMs: number, reminder: number): number =>
-  Math.min(firstMs * 2 ** (reminder - 1), Math.max(firstMs, 24 * 3_600_000))

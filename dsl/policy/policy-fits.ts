@@ -4,6 +4,7 @@ import type { Policy } from './policy.ts'
 import { everyStep } from '../program/every-step.ts'
 import { runOptionsKey } from '../program/run-options.ts'
 import type { Program } from '../program/program.ts'
+import { isQuestion } from '../program/waiting-steps.ts'
 
 /** Explains, one sentence for each step, which questions of a program nobody could answer. */
 export function unanswerable(
@@ -12,7 +13,7 @@ export function unanswerable(
   requester: string,
 ): readonly string[] {
   return everyStep(program.steps).flatMap((step) => {
-    if (step.kind !== 'approve' && step.kind !== 'manual') return []
+    if (!isQuestion(step)) return []
     const { key, by } = step
     const notRequester =
       step.kind === 'approve' && (step.notRequester === true || policy?.requesterApproves === false)

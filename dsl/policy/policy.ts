@@ -73,7 +73,9 @@ export const policySchema = z.strictObject({
     .describe('The people by role. Steps refer to roles with `by`.'),
   decisions: z
     .strictObject(Object.fromEntries(decisionNames.map((name) => [name, decisionRoles])))
-    .describe('The roles by decision. Everybody may make the decisions that are missing here.')
+    .describe(
+      'The roles by decision. Everybody may make the decisions that are missing here, but `answer` defaults to the roles of `approve`.',
+    )
     .default({}),
   signers: z
     .record(signerName, signer)

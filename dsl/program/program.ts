@@ -1,6 +1,6 @@
 import type { Json } from '../util/json.ts'
 import type { InputSpec } from './input-spec.ts'
-import type { ApproveStep, ManualStep, WaitStep } from './waiting-steps.ts'
+import type { ApproveStep, AskStep, ManualStep, WaitStep } from './waiting-steps.ts'
 
 export type { Json } from '../util/json.ts'
 
@@ -210,6 +210,7 @@ export type Step =
   | CallStep
   | ApproveStep
   | ManualStep
+  | AskStep
   | WaitStep
   | NotifyStep
 
@@ -222,6 +223,8 @@ export type LockSpec = { readonly name: Template } | { readonly hosts: Template 
 export interface Program {
   /** Increased when the structure of programs changes. An interpreter rejects formats that it does not know. */
   readonly format: 1
+  /** Neither `rescue` nor `continue` passes over a person's no. Missing in older programs, and if nothing could. */
+  readonly rejectionsStand?: true
   readonly name: string
   readonly title: string
   /** When people need it. Lists of runbooks are grouped by this. */

@@ -1,3 +1,4 @@
+import type { InputSpec } from './input-spec.ts'
 import type { StepBase, Template } from './program.ts'
 
 /** A question to a person. */
@@ -8,6 +9,8 @@ export interface Question {
   readonly by?: readonly string[]
   /** The step fails if nobody has answered after so many milliseconds. */
   readonly expiresMs?: Template
+  /** The milliseconds between two reminders. By default the worker and the chat bot have a pace of their own. */
+  readonly remindMs?: Template
 }
 
 /** Waits for approval. Outputs: who approved (`by`), their `comment`, and when (`at`, ISO 8601 in UTC). */
@@ -26,8 +29,33 @@ export interface ManualStep extends StepBase, Question {
   readonly confirm?: Template
 }
 
+/** Waits until a person gives a value. The outputs are those of an approval, and the `answer`. */
+export interface AskStep extends StepBase, Question {
+  readonly kind: 'ask'
+  /** The type and the bounds of the answer. */
+  readonly answer: InputSpec
+  /** The values of an enum. */
+  readonly values?: Template
+  /** The value of an answer that has none. */
+  readonly default?: Template
+}
+
+export type QuestionStep = ApproveStep | ManualStep | AskStep
+
+export const isQuestion = (step: { readonly kind: string }): step is QuestionStep =>
+  step.kind === 'approve' || step.kind === 'manual' || step.kind === 'ask'
+
+/** Has `waitMs` or `time`. */
 export interface WaitStep extends StepBase {
   readonly kind: 'wait'
   /** Milliseconds, at most `longestWaitMs`. */
-  readonly waitMs: Template
+  readonly waitMs?: Template
+  readonly time?: TimeTemplates
+}
+
+/** Has `until` or `window`. A window always has a `zone`. */
+export interface TimeTemplates {
+  readonly until?: Template
+  readonly window?: Template
+  readonly zone?: Template
 }

@@ -158,7 +158,11 @@ function complaintOf({ source, node }: Context, issue: Issue, path: Path): Probl
       .flat()
       .flatMap((one) => (one.code === 'invalid_value' && one.path.length === 0 ? one.values : []))
     const options = [...(values.length > 0 ? [oneOf(values)] : []), ...types]
-    return { code: 'WRONG_TYPE', message: `${subject} must be ${options.join(' or ')}.` }
+    return {
+      code: 'WRONG_TYPE',
+      message: `${subject} must be ${options.join(' or ')}.`,
+      hint: schemaMessage(issue),
+    }
   }
   if (issue.code === 'invalid_value') {
     const message = `${subject} must be ${oneOf(issue.values)}.`
@@ -234,5 +238,7 @@ function keysAt(schema: z.ZodType, path: Path): readonly string[] {
     if (known !== undefined || !Array.isArray(anyOf)) return known
     return anyOf.map((option) => partAt(option, step)).find((option) => option !== undefined)
   }
-  return Object.keys(recordOf(resolved(path.reduce<unknown>(partAt, root))['properties']))
+  const part = resolved(path.reduce<unknown>(partAt, root))
+  const options: readonly unknown[] = Array.isArray(part['anyOf']) ? part['anyOf'] : [part]
+  return [...new Set(options.flatMap((option) => Object.keys(recordOf(resolved(option)['properties']))))]
 }

@@ -290,6 +290,23 @@ export function chatSuite(
       await heardFrom(stage, /^❌ etcd-backup: failed.*no cluster named "gone"/s, { after })
     }, 120_000)
 
+    waitTest(
+      'a value is asked for, reminded of, refused if it is wrong, and signed',
+      async () => {
+        const after = await idsOf(stage)
+        const run = await startRun(worldOf().connection, 'ask-value', {}, { by: 'ada' })
+        await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ VALUE/s, { after })
+        await heardFrom(stage, /Still waiting after/, { after })
+        await answerTo(grace, `answer ${run.id} 7`, /"7" is not allowed.*stays open/s)
+        await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
+        expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
+        await heardFrom(stage, /answered “3” by grace: it is enough/, { after })
+        const evidence = await readEvidence(worldOf().connection, run.id)
+        expect(evidence?.entries.at(-1)).toMatchObject({ value: '3', by: 'grace', signer: 'gateway' })
+      },
+      120_000,
+    )
+
     test('forged commands start no run and are recorded', async () => {
       for (const { what, why, play } of stage.tricks) {
         await play('ada', `run ask-only on demo note="${what}"`)

@@ -49,6 +49,16 @@ outputs:
   by: \${{ steps.consent.by }}
 `
 
+const askValue = `runbook: 1
+name: ask-value
+title: Ask for a value
+steps:
+  - id: count
+    ask: { message: How many?, type: integer, max: 5, by: operator, remind: 2s }
+outputs:
+  count: \${{ steps.count.answer }}
+`
+
 export interface ChatWorld extends World {
   readonly runbooks: string
   readonly policy: string
@@ -65,6 +75,7 @@ export async function startChatWorld(): Promise<ChatWorld> {
   const publicOf = (name: string): string => openSigningKey(keyOf(name), name).publicKey
   writeFileSync(join(directory, 'runbooks/move-with-consent.yaml'), consentedMove)
   writeFileSync(join(directory, 'runbooks/ask-only.yaml'), askOnly)
+  writeFileSync(join(directory, 'runbooks/ask-value.yaml'), askValue)
   writeFileSync(
     policy,
     `roles: { operator: [ada, grace], viewer: [bob] }

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { createSchedule, listSchedules } from '../../client/schedule.ts'
 import type { NoticeBody } from '../../worker/notice-formats.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
+import { quorateProcess } from '../support/cli-process.ts'
 import { startReceivers } from '../support/notice-receivers.ts'
 import { startRun, startWorld, until, type World } from '../support/world.ts'
 
@@ -72,6 +73,34 @@ test('a run that waits tells, reminds, and resolves its alert when it is answere
   const alerts = receivers.taken('pagerduty')
   expect([alerts[0].event_action, alerts.at(-1).event_action]).toEqual(['trigger', 'resolve'])
   expect(new Set(alerts.map(({ dedup_key: key }) => key)).size).toBe(1)
+}, 120_000)
+
+test('a run that has continued as new reminds of its question, refuses a wrong value, and records the right one', async () => {
+  const run = await startRun(
+    world.connection,
+    'ask-for-a-value',
+    { cluster: 'demo' },
+    { continueAfterEvents: 1 },
+  )
+  const quorate = (...words: readonly string[]) =>
+    quorateProcess(words, { ...world.environment, QUORATE_BY: 'ada' })
+  expect((await arrived(run.id, 'reminder'))?.text).toMatch(
+    /for an answer: choose a member.*one of "etcd-1"/s,
+  )
+  const { runId, raw } = await run.handle.describe()
+  expect(runId).not.toBe(raw.workflowExecutionInfo?.firstRunId)
+  const wrong = run.handle.executeUpdate('answer', { args: [{ by: 'eve', value: 'etcd-9' }] })
+  await expect(wrong).rejects.toHaveProperty('cause.message', expect.stringContaining('one of "etcd-1"'))
+  expect((await quorate('answer', run.id, '--value', 'etcd-1')).out).toContain('Accepted: answer “etcd-1”')
+  expect(await run.handle.result()).toMatchObject({ outputs: { host: 'h1', by: 'ada' } })
+  expect((await quorate('audit', 'show', run.id)).out).toMatch(
+    /eve was not allowed to decide answer “etcd-9”.*ada decided answer “etcd-1”/s,
+  )
+}, 120_000)
+
+test('a run that would wait for a time without a zone does not begin', async () => {
+  const run = await startRun(world.connection, 'ask-for-a-value', { cluster: 'demo', at: '2027-03-01 02:00' })
+  expect((await arrived(run.id, 'failed'))?.text).toMatch(/has no time zone.*Nothing was touched/s)
 }, 120_000)
 
 test('a scheduled backup that cannot begin tells, and its schedule shows it', async () => {

@@ -1,5 +1,5 @@
 import type { AssertStep, CallStep, Effect, Expression, ForEachStep, GateStep, GroupStep, NotifyStep, ParallelStep, PinnedAction, Program, SetStep, Step, Template, UsesStep } from '../../dsl/program/program.ts'
-import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { ApproveStep, AskStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
 /** Functions that build programs for tests, in the form that the compiler produces. */
@@ -82,6 +82,21 @@ export const approve =
 export const manual =
   (id: string, message: string, options: Options = {}, terms: Partial<Pick<ManualStep, 'by' | 'confirm' | 'expiresMs'>> = {}): Build =>
   (prefix): ManualStep => ({ ...base(prefix + id, { id, ...options }), kind: 'manual', message: template(message), ...terms })
+
+export const ask =
+  (id: string, message: string, values: string, terms: Partial<Pick<AskStep, 'remindMs' | 'expiresMs'>> = {}): Build =>
+  (prefix): AskStep => ({
+    ...base(prefix + id, { id }),
+    kind: 'ask',
+    message: template(message),
+    answer: { type: 'enum', description: '', required: true },
+    values: template(values),
+    ...terms,
+  })
+
+export const waitForWindow =
+  (id: string, window: string, zone: string): Build =>
+  (prefix): WaitStep => ({ ...base(prefix + id, {}), kind: 'wait', time: { window: template(window), zone: template(zone) } })
 
 export const notify =
   (id: string, message: string, { to, ...options }: Options & { readonly to?: Template } = {}): Build =>
@@ -225,6 +240,7 @@ function actionsOf(step: Step): readonly string[] {
     case 'end':
     case 'approve':
     case 'manual':
+    case 'ask':
     case 'wait':
     case 'notify':
       return undo

@@ -2,7 +2,7 @@ import { until } from '../support/world.ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { always, approve, assert, call, forEach, gate, group, manual, notify, parallel, program, rescuedBy, set, template, undoneBy, uses, wait } from './build.ts'
+import { always, approve, ask, assert, call, forEach, gate, group, manual, notify, parallel, program, rescuedBy, set, template, undoneBy, uses, wait, waitForWindow } from './build.ts'
 import { historyFromJson } from './history-json.ts'
 import { failing, oneMember, type TemporalWorld, untilStatus, untilWaiting } from './temporal-world.ts'
 
@@ -347,6 +347,33 @@ export const stories: readonly Story[] = [
       await untilStatus(handle, 'the way back', ({ view }) => view.waiting?.rollingBack === true)
       await handle.executeUpdate('confirm', { args: [{ by: 'grace' }] })
       await handle.result().catch(() => undefined)
+      return handle.workflowId
+    },
+  },
+  {
+    name: 'rescued-no',
+    async play(world, name) {
+      // The program has no `rejectionsStand`.
+      world.offer(program(name, [rescuedBy(approve('consent', 'Go on?'), uses('instead', 'do')), uses('a', 'do.more')], { cluster }), { cluster: name })
+      const handle = await world.start(name, { id: name })
+      await untilWaiting(handle)
+      await handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
+      await handle.result()
+      return handle.workflowId
+    },
+  },
+  {
+    name: 'asked-and-reminded',
+    async play(world, name) {
+      const announces = { events: ['reminder'], remindAfterMs: 900_000 } as const
+      const which = ask('which', 'Which?', '${{ ["a", "b"] }}', { remindMs: { kind: 'literal', value: 1000 } })
+      const steps = [which, waitForWindow('w', '00:00-24:00', 'Europe/Berlin'), uses('a', 'do', { n: '${{ steps.which.answer }}' })]
+      world.offer(program(name, steps, { cluster }), { cluster: name }, { announces })
+      const handle = await world.start(name, { id: name })
+      await until('a reminder', async () => (await handle.fetchHistory()).events?.some((event) => event.timerFiredEventAttributes) === true)
+      await handle.executeUpdate('answer', { args: [{ by: 'ada', value: 'c' }] }).catch(() => undefined)
+      await handle.executeUpdate('answer', { args: [{ by: 'ada', value: 'b' }] })
+      await handle.result()
       return handle.workflowId
     },
   },

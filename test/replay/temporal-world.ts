@@ -9,6 +9,7 @@ import { TestWorkflowEnvironment } from '@temporalio/testing'
 import { bundleWorkflowCode, DefaultLogger, Runtime, Worker, type WorkflowBundle } from '@temporalio/worker'
 import type { GuardName } from '../../dsl/policy/guards.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
+import { findOpening, type OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { Channels } from '../../worker/channels.ts'
@@ -175,6 +176,7 @@ export async function startTemporalWorld(
         'quorate.load': load,
         'quorate.evidence': ({ entries }: EvidenceRequest) => void written.push(...entries),
         'quorate.notify': (request: NotifyRequest) => notifyChannels(request, () => Promise.resolve(channels)),
+        'quorate.opening': async (request: OpeningRequest) => findOpening(request),
         'quorate.cluster': () => cluster.now(),
         'quorate.durations': (): Durations => ({ runs: 1, byStep: { '': 1000, a: 10 } }),
         'quorate.preview': (): Preview => ({ changes: [], complete: true }),

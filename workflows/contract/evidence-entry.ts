@@ -18,8 +18,8 @@ interface Question {
   readonly ask: number
   readonly step: string
   readonly summary: string
-  /** The subject: an approval, manual work, the override of a guard, or a failure of this kind. */
-  readonly what: 'approval' | 'manual' | 'override' | FailureKind
+  /** The subject: an approval, manual work, a value, the override of a guard, or a failure of this kind. */
+  readonly what: 'approval' | 'manual' | 'value' | 'override' | FailureKind
   /** The question or the failure. At most 4000 characters. */
   readonly message: string
   readonly offers: readonly DecisionKind[]
@@ -28,6 +28,8 @@ interface Question {
   readonly people?: number
   readonly notRequester?: true
   readonly expires?: string
+  /** The values that an `ask` allowed, in sentences. */
+  readonly allows?: string
 }
 
 /** An approval expired, because too few people answered. */
@@ -53,6 +55,8 @@ export interface DecisionEntry {
   /** The kind of client, as in `UpdateArgument`. */
   readonly door: string
   readonly comment: string
+  /** The value of an `answer`, as people write it. */
+  readonly value?: string
   /** The step and the question that waited then. */
   readonly step?: string
   readonly ask?: number

@@ -71,6 +71,8 @@ export interface PlannedApproval {
   readonly by?: readonly string[]
   /** The number of people who have to approve. One by default. */
   readonly people?: number
+  /** The values that an `ask` allows, in sentences. Missing if they are not known yet. */
+  readonly allows?: string
 }
 
 export interface PlannedMembership {

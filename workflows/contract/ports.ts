@@ -2,6 +2,8 @@ import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import type { Expression, Json, Program } from '../../dsl/program/program.ts'
 
 /**
@@ -17,6 +19,8 @@ export interface Ports {
   tell(notice: Notice): Promise<NoticeResult>
   /** Waits, for a `wait` step or before a retry. A cancel ends the wait, unless it is `ignoresCancel`. */
   sleep(ms: number, summary: string, ignoresCancel?: boolean): Promise<void>
+  /** Says when a wait for a time ends, and keeps the answer for replays. Without it, the interpreter computes that. */
+  findOpening?(request: OpeningRequest, summary: string, ignoresCancel: boolean): Promise<FoundOpening>
   /** The run's clock, in milliseconds since 1970. */
   now(): number
   /** Waits until people decide. Throws `StepFailure` if the approval expires (`Waiting.approval.expiresMs`). */
@@ -165,7 +169,7 @@ export interface Waiting {
   readonly ask?: number
   /** The failure that people decide on. With an `approval`, it says that nobody has approved yet. */
   readonly failure: Failure
-  /** Set if no step failed, and the run asks for an approval or for manual work. */
+  /** Set if no step failed, and the run asks for an approval, for manual work or for a value. */
   readonly approval?: Approval
   /** The decisions that are possible now. */
   readonly offers: readonly DecisionKind[]
@@ -187,7 +191,7 @@ export interface Waiting {
   readonly note?: string
 }
 
-/** A request for an approval, or for manual work. */
+/** A request for an approval, for manual work, or for a value. */
 export interface Approval {
   /** The text of the runbook with all values filled in. At most 4000 characters. */
   readonly message: string
@@ -195,6 +199,8 @@ export interface Approval {
   readonly markdown: string
   /** Set for manual work. It is answered with `confirm`. */
   readonly manual?: true
+  /** Set if a value is asked for: the values that are allowed. It is answered with `answer`. */
+  readonly answer?: InputSpec
   /** Roles that may answer. One of them is enough. */
   readonly by?: readonly string[]
   /** The number of different people who have to approve. One by default. */
@@ -206,6 +212,8 @@ export interface Approval {
   /** The time limit, as a duration and as a time. */
   readonly expiresAfterMs?: number
   readonly expiresMs?: number
+  /** The time between two reminders, if the runbook says it. */
+  readonly remindMs?: number
   /** The approvals so far, if it takes more than one. */
   readonly given?: readonly Decision[]
   /** The guard to override. */
@@ -217,6 +225,8 @@ export interface Decision {
   readonly by: string
   /** The comment, for an approval. */
   readonly reason: string
+  /** The checked value of an `answer`. */
+  readonly value?: Json
 }
 
 export type StepStatus =

@@ -29,6 +29,8 @@ export interface UpdateArgument {
   readonly reason?: string
   /** The text that has to be typed for some `confirm`. */
   readonly typed?: string
+  /** The value of an `answer`, written as an input of its type. Without it, the default of the question. */
+  readonly value?: Json
   /** The client that sent the update: `cli`, `api` or `chat:PLATFORM`. `temporal` by default. */
   readonly door?: string
   /** Required if the run's policy accepts only signed decisions. */

@@ -30,7 +30,7 @@ test.each<[string, Partial<RunSituation>, readonly string[]]>([
 ])('offered when %s; every other decision has a reason', (_what, rest, offers) => {
   const now = offered(standing(rest))
   expect(now.offers).toEqual(offers)
-  expect([...now.offers, ...Object.keys(now.withheld)]).toHaveLength(9)
+  expect([...now.offers, ...Object.keys(now.withheld)]).toHaveLength(10)
   expect(Object.values(now.withheld).every((reason) => reason.length > 10)).toBe(true)
 })
 

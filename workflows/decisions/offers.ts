@@ -44,13 +44,16 @@ function withheld(name: UpdateName, run: RunSituation): string | undefined {
 
 /** The interpreter gives a reason for most decisions. The others do not fit the question. */
 function reasonOf(name: DecisionKind, { withheld: reasons, approval }: Waiting): string {
-  return reasons[name] ?? (approval ? undefined : answers[name]) ?? 'it cannot be decided now'
+  return (
+    reasons[name] ?? (approval && name !== 'answer' ? undefined : answers[name]) ?? 'it cannot be decided now'
+  )
 }
 
 const answers: Readonly<Partial<Record<DecisionKind, string>>> = {
   approve: 'the run asks for no approval now',
   reject: 'the run asks for no approval now',
   confirm: 'the run asks for no manual work now',
+  answer: 'the run asks for no value now',
 }
 
 /** Groups decisions by the reason why they are not offered, so that each reason is given once. */

@@ -68,6 +68,7 @@ test.each<[string, Partial<SentDecision>]>([
     hash: 'f'.repeat(16),
     comment: '',
     door: 'chat:matrix',
+    value: false,
     typed: 'h2',
     reason: 'more',
     signature: { ...signature, atMs: nowMs + 1 },

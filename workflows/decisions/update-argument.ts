@@ -1,4 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common'
+import { longestAnswer } from '../../dsl/program/answer.ts'
 import { isRecord } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
@@ -62,6 +63,14 @@ const fields: Readonly<Record<keyof UpdateArgument, Check>> = {
     throw rejection(`"${name}" must be the sha256 of the run's program, or at least its first 12 digits.`)
   },
   typed: text(1000),
+  value: (name, value) => {
+    const isList = Array.isArray(value) && value.every((item) => typeof item === 'string')
+    const length = typeof value === 'string' ? value.length : JSON.stringify(value).length
+    if ((isList || typeof value !== 'object') && length <= longestAnswer) return
+    throw rejection(
+      `"${name}" must be a text, a number, true, false or a list of texts, of at most ${longestAnswer} characters.`,
+    )
+  },
   door: text(100),
   signature: (name, value) => {
     if (isSignature(value)) return

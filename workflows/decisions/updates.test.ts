@@ -392,6 +392,7 @@ test('the Temporal UI gets the question, and descriptions of all updates', async
     'approve',
     'reject',
     'confirm',
+    'answer',
     'retry',
     'skip',
     'rollback',

@@ -1,6 +1,10 @@
 import { HandlerUnfinishedPolicy } from '@temporalio/common'
 import { condition, defineUpdate, patched, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
+import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
+import type { CheckedValue } from '../../dsl/program/inputs.ts'
+import { asText } from '../../dsl/expression/expression.ts'
+import type { Json } from '../../dsl/util/json.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
@@ -36,13 +40,14 @@ interface UpdateHandler {
   readonly description: string
   /** The field that this update takes besides "step", "by" and "comment". */
   readonly field?: string
-  readonly accept: (run: Decidable, author: Author) => UpdateAnswer
+  readonly accept: (run: Decidable, author: Author, value: Json | undefined) => UpdateAnswer
 }
 
 const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
   approve: answerWith('approve', 'Approve what the run asks for. The run goes on.'),
   reject: answerWith('reject', 'Reject what the run asks for. The step fails with your comment.'),
   confirm: answerWith('confirm', 'Confirm that the manual work is done.', '"typed"'),
+  answer: answerWith('answer', 'Give the value that the run asks for. The run goes on.', '"value"'),
   retry: answerWith('retry', 'Retry the failed step.'),
   skip: answerWith('skip', 'Skip the failed step, if the runbook allows it.'),
   rollback: answerWith('rollback', 'Undo the steps that were done, newest first, and end the run.'),
@@ -119,14 +124,33 @@ function handle(name: UpdateName, run: Decidable, argument: UpdateArgument, send
   const signature = checkSignature(sent)
   const signer = signature.ok && signature.signer !== undefined ? { signer: signature.signer } : {}
   const entry = { ...entryOf(name, argument, author, run.waiting, sender), ...signer }
-  const why = signature.ok ? whyRefused(name, run, argument) : signature.why
+  const checked = checkedValueOf(name, run, argument)
+  const wrongValue = checked?.ok === false ? checked.message : undefined
+  const why = signature.ok ? (whyRefused(name, run, argument) ?? wrongValue) : signature.why
   if (why !== undefined) {
     run.note({ ...entry, outcome: 'refused', why })
     throw rejection(why)
   }
-  const answer = handlers[name].accept(run, author)
-  run.note({ ...entry, outcome: 'accepted' })
+  const value = checked?.ok ? checked.value : undefined
+  const recorded = valueFor(run.waiting, value)
+  const answer = handlers[name].accept(run, author, value)
+  run.note({ ...entry, ...(recorded !== undefined && { value: recorded }), outcome: 'accepted' })
   return answer
+}
+
+function checkedValueOf(
+  name: UpdateName,
+  run: Decidable,
+  { value }: UpdateArgument,
+): CheckedValue | undefined {
+  const spec = run.waiting?.approval?.answer
+  return name === 'answer' && spec ? checkAnswer(spec, value) : undefined
+}
+
+/** A checked value as people read it. */
+function valueFor(waiting: Waiting | undefined, value: Json | undefined): string | undefined {
+  const spec = waiting?.approval?.answer
+  return spec && value !== undefined ? answerText(spec, value) : undefined
 }
 
 function answerAgain({ decision, by, why, step, ask }: DecisionEntry): UpdateAnswer {
@@ -143,7 +167,7 @@ const isAnswer = (name: UpdateName): name is DecisionKind => name !== 'pause' &&
 
 function entryOf(
   decision: UpdateName,
-  { step, ask, hash }: UpdateArgument,
+  { step, ask, hash, value }: UpdateArgument,
   { by, comment, door }: Author,
   waiting: Waiting | undefined,
   { update, identity }: Sender,
@@ -161,6 +185,7 @@ function entryOf(
     ...(identity !== undefined && { identity }),
     door,
     comment,
+    ...(decision === 'answer' && value !== undefined && { value: asText(value) }),
     ...(question ? { step: question.failure.step } : {}),
     ...(question?.ask !== undefined && { ask: question.ask }),
     ...(Object.keys(named).length === 0 ? {} : { named }),
@@ -210,13 +235,14 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
   return {
     description,
     ...(field !== undefined && { field }),
-    accept: (run, { by, comment }) => {
+    accept: (run, { by, comment }, value) => {
       const { waiting } = run
       if (!waiting) return { message: `Accepted: ${kind}.` }
-      const missing = run.decide({ kind, by, reason: comment })
+      const missing = run.decide({ kind, by, reason: comment, ...(value !== undefined && { value }) })
       const { failure, ask } = waiting
+      const given = valueFor(waiting, value)
       return {
-        message: accepted(kind, waiting, missing),
+        message: accepted(given === undefined ? kind : `answer “${given}” to`, waiting, missing),
         step: failure.step,
         ...(ask !== undefined && { ask }),
       }
@@ -225,8 +251,8 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
 }
 
 /** Repeats the question, so that people see what they have answered. */
-function accepted(kind: DecisionKind, { failure, approval }: Waiting, missing: number): string {
+function accepted(what: string, { failure, approval }: Waiting, missing: number): string {
   const more = missing === 1 ? '; 1 more person has to approve' : `; ${missing} more people have to approve`
   const question = approval ? ` What was asked: ${oneLine(approval.message.replaceAll('**', ''), 300)}` : ''
-  return `Accepted: ${kind} "${failure.summary}"${missing === 0 ? '' : more}.${question}`
+  return `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.${question}`
 }

@@ -63,6 +63,16 @@ describe('they may not', () => {
       { by: 'eve', approval: asked({ overrides: 'health' }) },
       'eve started this run, so another person has to approve it.',
     ],
+    [
+      'answer without the role of the step',
+      { decision: 'answer', approval: asked({ by: ['lead'] }) },
+      '"answer" is for the role lead',
+    ],
+    [
+      'answer, where they may not approve',
+      { decision: 'answer', policy: { ...policy, decisions: { approve: ['lead'] } } },
+      '"answer" is for the role lead',
+    ],
     ['from another machine', { decision: 'skip', by: 'linus@home' }, 'and linus@home does not have it.'],
     [
       'without a name',

@@ -3,6 +3,8 @@ import type { Deciders } from '../../dsl/policy/deciders.ts'
 import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
+import { answerRule } from '../../dsl/program/answer.ts'
+import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 
 /** A decision, and the facts that say whether its author may take it. */
@@ -24,7 +26,7 @@ export function whyNotAllowed(request: DecisionRequest): string | undefined {
 
 function whyNotByRole({ decision, by, policy, approval }: DecisionRequest): string | undefined {
   const ofStep = answersApproval(decision) ? approval?.by : undefined
-  for (const roles of [policy?.decisions[decision], ofStep]) {
+  for (const roles of [rolesFor(decision, policy), ofStep]) {
     if (roles === undefined) continue
     const people = peopleOf(roles, policy)
     const whose = `"${decision}" is for the role ${rolesText(roles, policy)}`
@@ -33,6 +35,10 @@ function whyNotByRole({ decision, by, policy, approval }: DecisionRequest): stri
   }
   return undefined
 }
+
+/** A policy that limits approvals limits answers too, because an answer lets the run go on in the same way. */
+const rolesFor = (decision: UpdateName, policy: Policy | undefined): readonly string[] | undefined =>
+  policy?.decisions[decision] ?? (decision === 'answer' ? policy?.decisions.approve : undefined)
 
 /** Some approvals need several people, or one who did not start the run. */
 function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): string | undefined {
@@ -49,10 +55,10 @@ function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): stri
 }
 
 /** True if the person who started the run may not approve. With a policy, that holds for every override of a guard. */
-const needsAnother = ({ notRequester, overrides, manual }: Approval, policy: Policy | undefined): boolean =>
-  notRequester === true ||
-  (overrides !== undefined && policy !== undefined) ||
-  (policy?.requesterApproves === false && !manual)
+const needsAnother = (approval: Approval, policy: Policy | undefined): boolean =>
+  approval.notRequester === true ||
+  (approval.overrides !== undefined && policy !== undefined) ||
+  (policy?.requesterApproves === false && consentTo(approval) === 'approve')
 
 /** `lead (grace) or operator (ada, grace)` */
 export function rolesText(roles: readonly string[], policy: Policy | undefined): string {
@@ -63,7 +69,7 @@ const peopleOf = (roles: readonly string[], policy: Policy | undefined): readonl
   roles.flatMap((role) => policy?.roles[role] ?? [])
 
 const answersApproval = (decision: UpdateName): boolean =>
-  decision === 'approve' || decision === 'reject' || decision === 'confirm'
+  decision === 'approve' || decision === 'reject' || decision === 'confirm' || decision === 'answer'
 
 /** The people who may take each offered decision. Decisions that everybody may take are left out. */
 export function decidersOf(
@@ -71,7 +77,7 @@ export function decidersOf(
   { policy, requester }: Pick<DecisionRequest, 'policy' | 'requester'>,
 ): NonNullable<Waiting['deciders']> {
   const of = (kind: DecisionKind): Deciders => ({
-    among: [policy?.decisions[kind], answersApproval(kind) ? approval?.by : undefined].flatMap((roles) =>
+    among: [rolesFor(kind, policy), answersApproval(kind) ? approval?.by : undefined].flatMap((roles) =>
       roles === undefined ? [] : [peopleOf(roles, policy)],
     ),
     except:
@@ -94,7 +100,7 @@ export function termsOf(
   return [
     ...(approval ? approvalTerms(approval, policy, requester) : []),
     ...offers.flatMap((kind) => {
-      const roles = policy?.decisions[kind]
+      const roles = rolesFor(kind, policy)
       return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} may ${verbs[kind]}.`]
     }),
     ...(policy?.unsigned === 'refuse'
@@ -104,16 +110,17 @@ export function termsOf(
 }
 
 function approvalTerms(approval: Approval, policy: Policy | undefined, requester: string): readonly string[] {
-  const { by, people = 1, given = [], typed, expiresMs, manual } = approval
+  const { by, people = 1, given = [], typed, expiresMs, answer } = approval
   const soFar = given.length === 0 ? '' : `; so far: ${listed(given.map((one) => one.by))}`
   return [
+    ...(answer === undefined ? [] : [answerRule(answer)]),
     ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} may answer.`]),
     ...(people > 1 ? [`${people} different people have to approve${soFar}.`] : []),
     ...(needsAnother(approval, policy) ? [`${requester}, who started the run, cannot approve it.`] : []),
     ...(typed === undefined ? [] : [`To confirm it, type "${typed}".`]),
     ...(expiresMs === undefined
       ? []
-      : [`The step fails if it is not ${manual ? 'confirmed' : 'approved'} by ${isoTime(expiresMs)}.`]),
+      : [`The step fails if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`]),
   ]
 }
 
@@ -121,6 +128,7 @@ const verbs: Readonly<Record<DecisionKind, string>> = {
   approve: 'approve',
   reject: 'reject',
   confirm: 'confirm',
+  answer: 'answer',
   retry: 'retry',
   skip: 'skip',
   rollback: 'roll back',

@@ -1,7 +1,11 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
 import type { Expression, Json, Template } from '../../dsl/program/program.ts'
-import type { ApproveStep, ManualStep } from '../../dsl/program/waiting-steps.ts'
+import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
+import { answerText, checkChoices, longestAnswer } from '../../dsl/program/answer.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import { checkValue } from '../../dsl/program/inputs.ts'
+import type { AskStep, ManualStep, QuestionStep } from '../../dsl/program/waiting-steps.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'
@@ -9,22 +13,38 @@ import { afterColon, shortened } from '../../dsl/util/text.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 /** The question of a step. Throws if a part of it cannot be evaluated, because people must know what they approve. */
-export function approvalOf(step: ApproveStep | ManualStep, values: Values, nowMs: number): Approval {
-  const { message, by, expiresMs } = step
+export function approvalOf(step: QuestionStep, values: Values, nowMs: number): Approval {
+  const { message, by, expiresMs, remindMs } = step
   const after = expiresMs === undefined ? undefined : milliseconds(render(expiresMs, values))
   return {
     message: shortened(asText(render(message, values)), longest),
     markdown: shortened(markdownOf(message, values), longest),
     ...(by !== undefined && { by }),
     ...(after !== undefined && { expiresAfterMs: after, expiresMs: nowMs + after }),
-    ...(step.kind === 'manual' ? manualTerms(step, values) : approveTerms(step)),
+    ...(remindMs !== undefined && { remindMs: reminderPace(render(remindMs, values)) }),
+    ...termsOfKind(step, values),
   }
 }
 
-const approveTerms = ({ people, notRequester }: ApproveStep): Partial<Approval> => ({
-  ...(people !== undefined && { people }),
-  ...(notRequester !== undefined && { notRequester }),
-})
+function termsOfKind(step: QuestionStep, values: Values): Partial<Approval> {
+  if (step.kind === 'manual') return manualTerms(step, values)
+  if (step.kind === 'ask') return { answer: answerSpecOf(step, values) }
+  const { people, notRequester } = step
+  return { ...(people !== undefined && { people }), ...(notRequester !== undefined && { notRequester }) }
+}
+
+/** The answers that a step allows. Throws `StepFailure` if its values or its default are invalid. */
+export function answerSpecOf(step: AskStep, values: Values): InputSpec {
+  const choices = step.values && checkChoices(render(step.values, values))
+  if (choices?.ok === false) throw new StepFailure('failed', `"values" ${choices.message}`)
+  const spec = { ...step.answer, ...(choices && { values: choices.values }) }
+  const given = step.default === undefined ? null : render(step.default, values)
+  if (given === null) return spec
+  const checked = checkValue(spec, given)
+  if (!checked.ok) throw new StepFailure('failed', `the default ${checked.message}`)
+  if (answerText(spec, checked.value).length <= longestAnswer) return { ...spec, default: checked.value }
+  throw new StepFailure('failed', `the default must be at most ${longestAnswer} characters`)
+}
 
 const manualTerms = ({ confirm }: ManualStep, values: Values): Partial<Approval> => ({
   manual: true,
@@ -36,10 +56,15 @@ function milliseconds(value: Json): number {
   throw new StepFailure('failed', `"expires" needs a duration above 0, not ${JSON.stringify(value)}`)
 }
 
+function reminderPace(value: Json): number {
+  if (typeof value === 'number' && value >= 1000) return value
+  throw new StepFailure('failed', `"remind" needs a duration of at least 1s, not ${JSON.stringify(value)}`)
+}
+
 /** The failure of a step while nobody has answered it. */
-export function notAnswered({ manual }: Approval): Pick<Failure, 'kind' | 'message'> {
-  if (manual) return { kind: 'unknown', message: 'nobody had confirmed it' }
-  return { kind: 'refused', message: 'nobody had approved it' }
+export function notAnswered(approval: Approval): Pick<Failure, 'kind' | 'message'> {
+  const message = `nobody had ${participles[consentTo(approval)]} it`
+  return { kind: approval.manual ? 'unknown' : 'refused', message }
 }
 
 /** The failure of a step whose approval has expired. */
@@ -47,8 +72,8 @@ export function expired(approval: Approval): StepFailure {
   const { given = [], people = 1, expiresAfterMs = 0 } = approval
   const within = `within ${durationText(expiresAfterMs)}`
   const { kind } = notAnswered(approval)
-  if (approval.manual) return new StepFailure(kind, `nobody confirmed it ${within}`)
-  if (given.length === 0) return new StepFailure(kind, `nobody approved it ${within}`)
+  if (given.length === 0)
+    return new StepFailure(kind, `nobody ${participles[consentTo(approval)]} it ${within}`)
   const who = given.map(({ by }) => by).join(', ')
   return new StepFailure(kind, `only ${who} approved it ${within}, and it takes ${people} people`)
 }
@@ -71,18 +96,25 @@ export function together(given: readonly Decision[]): Decision {
 }
 
 /** Why the decisions that do not answer this approval are not offered. */
-export function withheldWhileAsked({ manual }: Approval): Readonly<Partial<Record<DecisionKind, string>>> {
-  const nothing = `nothing has failed; ${manual ? 'confirm' : 'approve'} or reject it`
-  const other = manual
-    ? { approve: 'this is done by hand; confirm it instead' }
-    : { confirm: 'nothing is done by hand here; approve it instead' }
-  return { retry: nothing, skip: nothing, ...other }
+export function withheldWhileAsked(approval: Approval): Readonly<Partial<Record<DecisionKind, string>>> {
+  const consent = consentTo(approval)
+  const nothing = `nothing has failed; ${consent} or reject it`
+  return { retry: nothing, skip: nothing, ...otherConsents[consent] }
 }
 
+const needsValue = 'this asks for a value; answer it instead'
+
+const otherConsents = {
+  approve: { confirm: 'nothing is done by hand here; approve it instead' },
+  confirm: { approve: 'this is done by hand; confirm it instead' },
+  answer: { approve: needsValue, confirm: needsValue },
+} as const
+
 /** `approved by ada: go ahead`, from the output of an answered step. */
-export function answeredBy({ kind }: ApproveStep | ManualStep, output: Json): string {
-  const { by, comment } = { by: '', comment: '', ...(isJsonMap(output) ? output : {}) }
-  return `${kind === 'manual' ? 'confirmed' : 'approved'} by ${asText(by)}${afterColon(asText(comment))}`
+export function answeredBy(step: QuestionStep, output: Json): string {
+  const { by, comment, answer } = { by: '', comment: '', answer: '', ...(isJsonMap(output) ? output : {}) }
+  const verb = step.kind === 'manual' ? 'confirmed' : 'approved'
+  return `${step.kind === 'ask' ? `answered “${answerText(step.answer, answer)}”` : verb} by ${asText(by)}${afterColon(asText(comment))}`
 }
 
 /** The runbook's own text is Markdown. Values that are filled in are escaped. */

@@ -1,4 +1,6 @@
 import type { OnFailure, Step } from '../../dsl/program/program.ts'
+import { consentTo } from '../../dsl/policy/decision-names.ts'
+import { isQuestion } from '../../dsl/program/waiting-steps.ts'
 import { Always } from './always.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
@@ -38,6 +40,8 @@ export class Forward implements Direction {
   readonly #inBranch: InBranch | undefined
   /** A decision to end the run, given in answer to an approval. It counts for the failure that follows. */
   #decided: Decision | undefined
+  /** True if the failure that follows is a person's no, which neither a `rescue` nor `continue` passes over. */
+  #saidNo = false
 
   constructor(run: Run, backward: Backward, runStack = new UndoStack(), inBranch?: InBranch) {
     this.#run = run
@@ -117,7 +121,9 @@ export class Forward implements Direction {
     if (this.#inBranch) this.#run.report(this.phase)
     const rescuer = this.#run.memory.leftFor(context.path)?.[0]
     if (rescuer !== undefined) return this.#leaveForRescue(failed, rescuer)
-    if (!this.#run.memory.rollback && !this.#decided) {
+    const saidNo = this.#saidNo
+    this.#saidNo = false
+    if (!this.#run.memory.rollback && !this.#decided && !saidNo) {
       if (step.onFailure === 'continue') return passOver(this.#run, this, failed, 'failed', failure.message)
       if (context.rescuer !== undefined) return this.#leaveForRescue(failed, context.rescuer)
     }
@@ -142,7 +148,10 @@ export class Forward implements Direction {
     }
     const endsRun = ({ kind }: Decision) => kind === 'rollback' || kind === 'abort'
     const decision = await this.#whileOthersWait(failed, ask, endsRun)
-    if (decision.kind === 'approve' || decision.kind === 'confirm') return decision
+    if (decision.kind === consentTo(approval)) return decision
+    // After a no to an override the step fails with the refusal of the guard, as it would without the question.
+    this.#saidNo =
+      decision.kind === 'reject' && isQuestion(step) && this.#run.program.rejectionsStand === true
     if (decision.kind === 'reject') throw rejected(approval, decision)
     this.#decided = decision
     throw new StepFailure(failure.kind, failure.message)
@@ -176,7 +185,6 @@ export class Forward implements Direction {
     this.#decided = undefined
     if (decision) return this.#carryOut(decision, failed)
     switch (onFailureOf(failed)) {
-      case 'continue':
       case 'fail':
         if (failed.context.calls.length > 0 && this.#mayHaveChanged) return this.#askAboutFailure(failed)
         throw this.#failedEnd(failed)
@@ -185,8 +193,9 @@ export class Forward implements Direction {
           return this.#askAboutFailure(failed, await this.#rollBack(failed))
         if (this.#isAsBefore(failed)) throw this.#failedEnd(failed)
         return this.#askAboutFailure(failed)
+      case 'continue':
       case 'pause':
-        if (failed.step.kind === 'approve' && !this.#mayHaveChanged) throw this.#failedEnd(failed)
+        if (endsIfUnchanged(failed.step) && !this.#mayHaveChanged) throw this.#failedEnd(failed)
         return this.#askAboutFailure(failed)
     }
   }
@@ -221,6 +230,7 @@ export class Forward implements Direction {
     switch (decision.kind) {
       case 'approve':
       case 'confirm':
+      case 'answer':
       case 'reject':
       case 'retry':
         return this.#retry(failed)
@@ -272,7 +282,7 @@ export class Forward implements Direction {
       ...(rollback !== undefined && { rollback }),
       ...(this.#mayHaveChanged ? {} : { abort: 'nothing has changed yet; to end the run, reject it' }),
     }
-    const kinds = ['approve', 'confirm', 'reject', 'rollback', 'abort'] as const
+    const kinds = [consentTo(approval), 'reject', 'rollback', 'abort'] as const
     return { ...this.#question(failed, kinds, withheld), approval }
   }
 
@@ -343,6 +353,9 @@ export class Forward implements Direction {
 /** A rescue step without an `onFailure` of its own takes that of the rescued step. */
 const onFailureOf = ({ step, context }: FailedStep): OnFailure =>
   step.onFailure === 'pause' ? (context.rescuing?.onFailure ?? 'pause') : step.onFailure
+
+/** Without the consent or the answer of a person, a run that has changed nothing has nothing to wait for. */
+const endsIfUnchanged = ({ kind }: Step): boolean => kind === 'approve' || kind === 'ask'
 
 const noReturnReason = ({ noReturn }: Step, { scope }: StepContext): string =>
   noReturn ? renderText(noReturn, scope.values()) : ''

@@ -10,7 +10,7 @@ import type {
   Template,
   UsesStep,
 } from '../../dsl/program/program.ts'
-import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { QuestionStep } from '../../dsl/program/waiting-steps.ts'
 import { approvalOf } from './approval.ts'
 import { isEffect } from './effect.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
@@ -19,7 +19,7 @@ import type { StepContext } from './step-context.ts'
 import type { ActionCall, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
 import { problemsText, renderText } from './summary.ts'
-import { waitMsOf } from './wait.ts'
+import { performWait } from './wait.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
@@ -53,27 +53,25 @@ export class Performer {
         return orStepFailure(() => rendered(step.set, context))
       case 'approve':
       case 'manual':
+      case 'ask':
         return this.#ask(step, context, summary)
       case 'wait':
-        return this.#wait(step, context, summary)
+        return performWait(this.#run, this.#direction, step, { ...context, summary })
     }
   }
 
-  async #wait(step: WaitStep, context: StepContext, summary: string): Promise<Json> {
-    const ms = orStepFailure(() => waitMsOf(step, context.scope.values()))
-    this.#run.outline.mark(context.path, { untilMs: this.#run.ports.now() + ms })
-    this.#run.report(this.#direction.phase)
-    await this.#run.ports.sleep(ms, summary, this.#direction.ignoresCancel)
-    return null
-  }
-
-  async #ask(step: ApproveStep | ManualStep, context: StepContext, summary: string): Promise<Json> {
+  async #ask(step: QuestionStep, context: StepContext, summary: string): Promise<Json> {
     const { memory, ports } = this.#run
     const approval = orStepFailure(() => approvalOf(step, context.scope.values(), ports.now()))
     // People may start the manual work as soon as they read the question.
     if (step.kind === 'manual') memory.keepTried(context.path, 'unknown')
-    const { by, reason } = await this.#direction.ask(step, context, summary, approval)
-    return { by, comment: reason, at: new Date(ports.now()).toISOString() }
+    const { by, reason, value } = await this.#direction.ask(step, context, summary, approval)
+    return {
+      ...(value !== undefined && { answer: value }),
+      by,
+      comment: reason,
+      at: new Date(ports.now()).toISOString(),
+    }
   }
 
   async #gate(step: GateStep, context: StepContext, summary: string): Promise<Json> {

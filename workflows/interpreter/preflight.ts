@@ -15,7 +15,7 @@ export function isPreflightDue({ program, ports, memory }: Run, step: Step): boo
   if (ports.preflight === undefined || memory.preflight === 'over') return false
   const steps = stepsBegunWith(step)
   const changes = steps.some((one) => isEffect(program, one))
-  if (!changes && !steps.some(({ kind }) => kind === 'approve')) return false
+  if (!changes && !steps.some(({ kind }) => kind === 'approve' || kind === 'ask')) return false
   if (memory.preflight === undefined || ports.now() - memory.preflight > freshMs) return true
   if (changes) memory.preflight = 'over'
   return false

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
-import { program, uses, wait } from '../../test/replay/build.ts'
+import { program, uses, wait, waitForWindow } from '../../test/replay/build.ts'
 import { ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { startTemporalWorld, type TemporalWorld, untilStatus } from '../../test/replay/temporal-world.ts'
 import { longestWaitMs } from '../../dsl/compile/wait.ts'
@@ -36,6 +36,17 @@ describe('over ports', () => {
     expect(world.sleeps).toEqual(sleeps)
     expect(world.waits[0]?.failure.message).toBe(failure)
   })
+
+  test('a run that wakes after its window has closed waits for the next one', async () => {
+    const hourMs = 3_600_000
+    const [clock, lateMs] = [{ ms: Date.UTC(2026, 0, 1) }, [3 * hourMs]]
+    const world = Object.assign(new ScriptedWorld(), {
+      now: () => clock.ms,
+      sleep: async (ms: number) => void (clock.ms += ms + (lateMs.shift() ?? 0)),
+    })
+    await interpret(program('w', [waitForWindow('w', '02:00-04:00', 'UTC')]), { inputs: {}, run: {} }, world)
+    expect(clock.ms).toBe(Date.UTC(2026, 0, 2, 2))
+  })
 })
 
 describe('in Temporal', () => {
@@ -64,6 +75,12 @@ describe('in Temporal', () => {
     expect(
       timers.map(({ userMetadata }) => Buffer.from(userMetadata?.summary?.data ?? []).toString()),
     ).toEqual(['"wait 3d"'])
+  })
+
+  test('a wait for a window ends in it', async () => {
+    world.offer(program('window', [waitForWindow('w', 'Sun 02:00-04:00', 'Asia/Tokyo')]))
+    const { endedMs }: RunResult = await (await world.start('window')).result()
+    expect(new Date(endedMs).toUTCString()).toMatch(/^Sat.* 1[78]:\d\d:\d\d GMT$/)
   })
 
   test('a run that waits is cancelled at once', async () => {

@@ -1,5 +1,6 @@
 import { asText, holds } from '../../dsl/expression/expression.ts'
 import type { CallStep, Expression, ForEachStep, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
+import { isQuestion } from '../../dsl/program/waiting-steps.ts'
 import { answeredBy } from './approval.ts'
 import { enteredCallee, outputsOf } from './callee.ts'
 import {
@@ -387,6 +388,6 @@ const markLeft = (error: unknown): Partial<StepView> =>
 
 /** The parts of a result that are needed later. The state of a run is copied with every continue-as-new. */
 const kept = (step: LeafStep, output: Json): { output?: Json; note?: string } => {
-  if (step.kind === 'approve' || step.kind === 'manual') return { output, note: answeredBy(step, output) }
+  if (isQuestion(step)) return { output, note: answeredBy(step, output) }
   return step.kind === 'set' || step.kind === 'end' || step.id !== undefined ? { output } : {}
 }

@@ -9,7 +9,6 @@ import type {
   Step,
   UsesStep,
 } from '../../dsl/program/program.ts'
-import type { ApproveStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import {
   certaintyOf,
@@ -136,32 +135,12 @@ export class PlanSteps {
     this.#lines.add(step, here, mark)
   }
 
-  ask(step: ApproveStep | ManualStep, here: PlanContext): void {
-    const asks = renderText(step.message, knownValues(here))
-    const people = step.kind === 'approve' ? step.people : undefined
-    this.#lines.notes.approvals.push({
-      step: here.path,
-      summary: this.#lines.summary(step, here),
-      message: asks,
-      ...(step.by !== undefined && { by: step.by }),
-      ...(people !== undefined && { people }),
-    })
-    this.#lines.setUnknown(step, here, 'somebody has to answer first')
-    // Manual work may change anything that is read after it.
-    if (step.kind === 'manual') {
-      this.#lines.noteChange(step, here)
-      this.#lines.changedBy(step, here)
-    }
-    this.#lines.add(step, here, { certainty: 'sure', asks, ...this.#lines.undoOf(step, here) })
-  }
-
-  waitOrNotify(step: WaitStep | NotifyStep, here: PlanContext): void {
-    const one = predictTemplate(step.kind === 'wait' ? step.waitMs : step.message, here)
-    const isText = step.kind === 'notify' && one.kind === 'value'
+  notify(step: NotifyStep, here: PlanContext): void {
+    const one = predictTemplate(step.message, here)
     this.#lines.setUnknown(step, here, `“${this.#lines.summary(step, here)}” comes first`)
     this.#lines.add(step, here, {
       ...certaintyOf(one),
-      ...(isText ? { said: `tells people: ${asText(one.value)}` } : {}),
+      ...(one.kind === 'value' ? { said: `tells people: ${asText(one.value)}` } : {}),
     })
   }
 

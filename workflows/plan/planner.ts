@@ -25,6 +25,7 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
+import { planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { hasBody } from '../interpreter/run.ts'
 import { Scope } from '../interpreter/scope.ts'
@@ -171,11 +172,13 @@ export class Planner {
       case 'end':
         return this.#end(step, here)
       case 'wait':
+        return planWait(this.#lines, step, here)
       case 'notify':
-        return this.#steps.waitOrNotify(step, here)
+        return this.#steps.notify(step, here)
       case 'approve':
       case 'manual':
-        return this.#steps.ask(step, here)
+      case 'ask':
+        return planQuestion(this.#lines, step, here)
       case 'steps':
       case 'parallel':
         this.#lines.add(step, here, { certainty: 'sure', ...this.#lines.undoOf(step, here) })

@@ -6,13 +6,14 @@ import {
 } from '@temporalio/common'
 import { condition, ContinueAsNew, patched, scheduleActivity } from '@temporalio/workflow'
 import { recoveryLines } from '../../dsl/inventory/recovery.ts'
-import { reminderPauseMs } from '../../dsl/policy/deciders.ts'
+import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { oneLine, shortened } from '../../dsl/util/text.ts'
 import type { Announcing, NotifyRequest } from '../contract/notices.ts'
 import type { Waiting } from '../contract/ports.ts'
 import type { RunResult } from '../contract/run-api.ts'
 import { phaseWords } from '../decisions/offers.ts'
+import { questionText, waitedFor } from '../interpreter/question-text.ts'
 import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
 
@@ -63,7 +64,7 @@ export async function announceWaits(
     await condition(() => session.waiting !== undefined)
     const { waiting } = session
     if (waiting === undefined) continue
-    const { ask = 0, failure, sinceMs } = waiting
+    const { ask = 0, failure, sinceMs, approval } = waiting
     const tell = async (event: Announcement['event'], name: string, text: string): Promise<void> => {
       if (events.includes(event))
         await announce(
@@ -77,15 +78,14 @@ export async function announceWaits(
       `WAITS FOR ${waitedFor(waiting).toUpperCase()}: ${failure.summary}. See User Metadata.`,
     )
     session.announcing++
-    const sent = [tell('waiting', 'waiting', waitText(session, waiting, ''))]
+    const sent = [tell('waiting', 'waiting', waitText(session, waiting))]
     for (
       let number = 1;
-      !(await condition(isOver, reminderPauseMs(remindAfterMs, number), { summary }));
+      !(await condition(isOver, reminderPauseMs(remindAfterMs, number, approval?.remindMs), { summary }));
       number++
     )
-      sent.push(
-        tell('reminder', `reminder/${number}`, waitText(session, waiting, elapsed(Date.now() - sinceMs))),
-      )
+      if (!expiresNow(waiting))
+        sent.push(tell('reminder', `reminder/${number}`, waitText(session, waiting, Date.now() - sinceMs)))
     void Promise.all(sent)
       .then(() => tell('answered', 'answered', `${nameOf(session)} no longer waits at “${failure.summary}”.`))
       .finally(() => session.announcing--)
@@ -93,18 +93,17 @@ export async function announceWaits(
   }
 }
 
-const waitedFor = ({ approval }: Waiting): string =>
-  approval === undefined ? 'a decision' : approval.manual ? 'manual work' : 'an approval'
-
-function waitText(session: RunSession, waiting: Waiting, waited: string): string {
-  const { approval, failure, terms = [], offers } = waiting
-  const verb = waited === '' ? 'waits' : `has waited ${waited}`
+function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): string {
+  const { terms = [], offers } = waiting
   return [
-    `${nameOf(session)} ${verb} for ${waitedFor(waiting)}: ${failure.summary}`,
-    shortened(approval?.message.replaceAll('**', '').trim() ?? failure.message, 2500),
+    `${nameOf(session)} ${questionText(waiting, waitedMs)}`,
     `Started by ${session.requester}. The answers are: ${offers.join(', ')}. ${terms.join(' ')}`.trim(),
   ].join('\n')
 }
+
+/** True if the `remind` of a question falls together with its expiry. */
+const expiresNow = ({ approval }: Waiting): boolean =>
+  approval?.remindMs !== undefined && Date.now() >= (approval.expiresMs ?? Infinity)
 
 /** Runs `work`, and tells people how it ended. Every error becomes the failure that ends the run. */
 export async function withEndAnnounced(

@@ -5,6 +5,8 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
+import { consentTo } from '../../dsl/policy/decision-names.ts'
+import { waitedFor } from '../interpreter/question-text.ts'
 import { overrideText } from '../interpreter/override.ts'
 import { namesText } from '../interpreter/run-end.ts'
 import type {
@@ -95,14 +97,14 @@ function waitingLines(waiting: Waiting): readonly string[] {
 
 function approvalLines(waiting: Waiting, approval: Approval): readonly string[] {
   const { failure, offers, sinceMs } = waiting
-  const { markdown, manual } = approval
-  const others = offers.filter((kind) => kind !== 'approve' && kind !== 'confirm' && kind !== 'reject')
+  const { markdown, manual, answer } = approval
+  const others = offers.filter((kind) => kind !== consentTo(approval) && kind !== 'reject')
   const or = others.length === 0 ? '' : ` (or ${others.map((kind) => `\`${kind}\``).join(', ')})`
   return [
-    `**${escaped(failure.summary)}** (${numberOf(waiting)}) ${manual ? 'has to be done by hand' : 'waits for an approval'} since ${isoTime(sinceMs)}:`,
+    `**${escaped(failure.summary)}** (${numberOf(waiting)}) ${manual ? 'has to be done by hand' : `waits for ${waitedFor(waiting)}`} since ${isoTime(sinceMs)}:`,
     markdown,
     ...termsLines(waiting),
-    manual ? confirmLine(approval, or) : approveLine(or),
+    answer ? answerLine(or) : manual ? confirmLine(approval, or) : approveLine(or),
     ...noteLines(waiting),
     ...withheldLines(waiting, ['rollback', 'abort']),
     ...rollbackLines(waiting),
@@ -118,6 +120,9 @@ const numberOf = ({ failure, ask }: Waiting): string =>
 
 const approveLine = (or: string): string =>
   `To answer: ${whereToClick} → \`approve\` or \`reject\`${or}, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.`
+
+const answerLine = (or: string): string =>
+  `To answer: ${whereToClick} → \`answer\`, with \`{"value": "…", "by": "…", "comment": "…"}\`. To give no answer, \`reject\`${or}. Or use \`quorate answer\` or \`quorate reject\`.`
 
 function confirmLine({ typed }: Approval, or: string): string {
   const what = codeSpan(
@@ -144,7 +149,7 @@ const noteLines = ({ note }: Waiting): readonly string[] =>
   note === undefined ? [] : [escaped(note, longText)]
 
 const termsLines = ({ terms = [] }: Waiting): readonly string[] =>
-  terms.length === 0 ? [] : [terms.map((term) => escaped(term, longText)).join(' ')]
+  terms.length === 0 ? [] : [terms.map((term) => escaped(term, longTerm)).join(' ')]
 
 const rollbackLines = ({ takesBack }: Waiting): readonly string[] =>
   takesBack.length === 0
@@ -212,3 +217,5 @@ const line = cached(({ summary, status, depth, startedMs, endedMs, untilMs, note
 const deepest = 6
 const mostOverrides = 10
 const longText = 1500
+/** Has room for all values of a question. */
+const longTerm = 6000

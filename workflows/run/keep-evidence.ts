@@ -1,5 +1,6 @@
 import { ActivityFailure } from '@temporalio/common'
 import { condition, scheduleActivity } from '@temporalio/workflow'
+import { decisionText } from '../../dsl/policy/decision-names.ts'
 import type { EvidenceRequest, LoadedRun } from '../contract/run-api.ts'
 import type { EvidenceEntry } from '../contract/evidence-entry.ts'
 import { rowText } from './announce.ts'
@@ -16,10 +17,11 @@ const write = (request: EvidenceRequest): Promise<void> =>
 /** The Temporal UI draws a refused update like an accepted one, so the row next to it says which it was. */
 function entryText(entry: EvidenceEntry): string {
   if (entry.kind === 'asked')
-    return `question ${entry.ask}: ${entry.what === 'approval' ? entry.summary : entry.message}`
+    return `question ${entry.ask}: ${entry.what === 'approval' || entry.what === 'value' ? entry.summary : entry.message}`
   if (entry.kind !== 'decision') return entry.kind === 'expired' ? entry.message : 'asked to cancel'
-  const { decision, by, why } = entry
-  return why === undefined ? `${decision} by ${by}` : `REFUSED: ${decision} by ${by}. ${why}`
+  const { decision, value, by, why } = entry
+  const text = `${decisionText(decision, value)} by ${by}`
+  return why === undefined ? text : `REFUSED: ${text}. ${why}`
 }
 
 /** Writes questions and decisions to the run's record while the run goes on. */

@@ -13,6 +13,7 @@ import {
 import { type Availability, availabilityLines } from '../../dsl/inventory/availability.ts'
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
+import { answerRule } from '../../dsl/program/answer.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
 import { expired, together } from '../interpreter/approval.ts'
@@ -317,6 +318,7 @@ export class RunSession implements Decidable {
       ...(approval?.people !== undefined && { people: approval.people }),
       ...(approval?.notRequester !== undefined && { notRequester: true }),
       ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),
+      ...(approval?.answer && { allows: answerRule(approval.answer) }),
       offers,
     })
   }
@@ -389,7 +391,8 @@ const attributes = {
   by: defineSearchAttributeKey('QuorateBy', SearchAttributeType.KEYWORD),
 }
 
-function askedFor({ manual, overrides }: Approval): 'approval' | 'manual' | 'override' {
+function askedFor({ manual, answer, overrides }: Approval): 'approval' | 'manual' | 'value' | 'override' {
   if (overrides !== undefined) return 'override'
+  if (answer !== undefined) return 'value'
   return manual ? 'manual' : 'approval'
 }

@@ -8,12 +8,13 @@ import {
 } from '@temporalio/workflow'
 import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
+import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { stepFailure } from './activity-failure.ts'
 import { RunCancelled, StepFailure } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
 import type { NotifyRequest } from '../contract/notices.ts'
-import { notifying } from './announce.ts'
+import { notifying, rowText } from './announce.ts'
 import type {
   ActionCall,
   ActionRequest,
@@ -124,6 +125,17 @@ export class TemporalPorts implements Ports {
   async sleep(ms: number, summary: string, ignoresCancel = false): Promise<void> {
     const timer = (): Promise<void> => sleep(Math.max(1, Math.round(ms)), { summary })
     await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#options.session, timer)))
+  }
+
+  /** An activity, because the rules of time zones come with Node, and a replay may run on another version of it. */
+  findOpening(request: OpeningRequest, summary: string, ignoresCancel: boolean): Promise<FoundOpening> {
+    const find = (): Promise<FoundOpening> =>
+      scheduleActivity('quorate.opening', [request], {
+        summary: rowText(`${summary}: look up the time`),
+        startToCloseTimeout: '30s',
+        retry: { maximumInterval: '10s' },
+      })
+    return this.#counted(() => (ignoresCancel ? find() : interruptible(this.#options.session, find)))
   }
 
   now(): number {

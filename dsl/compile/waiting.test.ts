@@ -1,0 +1,54 @@
+import { expect, test } from '@jest/globals'
+import { sampleCatalogue } from '../../test/support/samples/catalogue.ts'
+import { compileRunbook } from './compile.ts'
+
+const compile = (steps: string) =>
+  compileRunbook({
+    file: 'w.yaml',
+    text: `runbook: 1\nname: w\ntitle: W\ninputs: { n: { type: integer } }\nsteps: [${steps}]\n`,
+    catalogue: sampleCatalogue,
+  })
+
+// prettier-ignore
+test.each([
+  ['ask: { message: m, type: secret }', 'A secret cannot be asked for'],
+  ['ask: { message: m, type: host }', 'may choose as "values"'],
+  ['ask: { message: m, type: enum }', 'An enum needs "values"'],
+  ['ask: { message: m, type: integer, values: [a] }', 'Only an enum'],
+  ['ask: { message: m, values: [] }', 'nothing to choose'],
+  ['ask: { message: m, values: [1, 2] }', 'must be a list of strings'],
+  ['ask: { message: m, values: [a, ""] }', 'nobody could type'],
+  ['ask: { message: m, values: "${{ [inputs.n] }}" }', 'must be a list of strings'],
+  ['ask: { message: m, values: [a], default: b }', 'The default must be one of a'],
+  ['ask: { message: m, type: boolean, default: "${{ inputs.n }}" }', 'The default must be'],
+  ['{ id: q, ask: { message: m, type: integer } }, { assert: [{ that: steps.q.answer == "1", else: e }] }', 'string'],
+  ['parallel: [{ ask: { message: m } }, { wait: 1s }]', 'cannot ask a person'],
+  ['{ wait: 1s, always: [{ ask: { message: m } }] }', 'cannot ask a person'],
+  ['{ manual: { message: m }, undo: [{ ask: { message: m } }] }', 'cannot ask for a value'],
+  ['approve: { message: m, remind: 10ms }', 'at least 1s'],
+  ['approve: { message: m, remind: 1h, expires: 1h }', 'shorter than "expires"'],
+  ['wait: "02:00"', 'write "until" or "window"'],
+  ['wait: 30', 'needs a unit'],
+  ['wait: { until: "2027-03-01 02:00" }', 'has no time zone'],
+  ['wait: { until: "${{ inputs.n }}" }', '"until" must be a string'],
+  ['wait: { window: "02:00-04:00" }', 'needs a "zone"'],
+  ['wait: { window: "02:00-04:00", zone: CET }', 'no time zone "CET"'],
+  ['wait: { window: at night, zone: UTC }', 'is not a window'],
+  ['wait: { between: x }', 'Valid keys are until, window and zone'],
+  ['ask: { message: m, type: intger }', 'Did you mean "integer"?'],
+  ['wait: { zone: UTC }', 'either "until" or "window"'],
+])('%s is refused', (steps, why) => {
+  const compiled = compile(steps)
+  const said = compiled.ok ? [] : compiled.problems.map(({ message, hint = '' }) => `${message} ${hint}`)
+  expect(said).toContainEqual(expect.stringContaining(why))
+})
+
+test.each([
+  ['approve: { message: m }', undefined],
+  ['{ wait: 1s, rescue: [wait: 1s] }', undefined],
+  ['{ steps: [approve: { message: m }], rescue: [wait: 1s] }', true],
+  ['{ approve: { message: m }, onFailure: continue }', true],
+])('a program is marked only if a no could be passed over: %s', (steps, mark) => {
+  const compiled = compile(steps)
+  expect(compiled.ok ? compiled.value.rejectionsStand : compiled.problems).toBe(mark)
+})

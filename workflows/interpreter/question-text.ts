@@ -1,0 +1,16 @@
+import { elapsed } from '../../dsl/util/duration.ts'
+import { shortened } from '../../dsl/util/text.ts'
+import type { Waiting } from '../contract/ports.ts'
+
+export function waitedFor({ approval }: Waiting): string {
+  if (approval === undefined) return 'a decision'
+  return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
+}
+
+/** A question in a notice. It follows the name of the run. A reminder has `waitedMs`. */
+export function questionText(waiting: Waiting, waitedMs?: number): string {
+  const { approval, failure } = waiting
+  const verb = waitedMs === undefined ? 'waits' : `has waited ${elapsed(waitedMs)}`
+  const message = shortened(approval?.message.replaceAll('**', '').trim() ?? failure.message, 2500)
+  return `${verb} for ${waitedFor(waiting)}: ${failure.summary}\n${message}`
+}

@@ -1,0 +1,70 @@
+import { answerRule } from '../../dsl/program/answer.ts'
+import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
+import type { AskStep, QuestionStep, TimeTemplates, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { isoTime, messageOf } from '../../dsl/util/text.ts'
+import { answerSpecOf } from '../interpreter/approval.ts'
+import { renderText } from '../interpreter/summary.ts'
+import { reachable } from '../interpreter/wait.ts'
+import { certaintyOf, knownValues, predictAll, type Prediction, predictTemplate } from './plan-knowledge.ts'
+import type { PlanContext, PlanLines } from './plan-lines.ts'
+
+/** Plans the steps that wait for a person or for a time. */
+
+export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanContext): void {
+  const allows = step.kind === 'ask' ? allowedBy(step, here) : undefined
+  if (allows?.kind === 'wrong') return lines.addFailing(step, here, allows)
+  const asks = renderText(step.message, knownValues(here))
+  const people = step.kind === 'approve' ? step.people : undefined
+  lines.notes.approvals.push({
+    step: here.path,
+    summary: lines.summary(step, here),
+    message: asks,
+    ...(step.by !== undefined && { by: step.by }),
+    ...(people !== undefined && { people }),
+    ...(allows?.kind === 'value' && { allows: allows.value }),
+  })
+  lines.setUnknown(step, here, 'somebody has to answer first')
+  // Manual work may change anything that is read after it.
+  if (step.kind === 'manual') {
+    lines.noteChange(step, here)
+    lines.changedBy(step, here)
+  }
+  lines.add(step, here, { certainty: 'sure', asks, ...lines.undoOf(step, here) })
+}
+
+function allowedBy(step: AskStep, here: PlanContext): Prediction<string> {
+  const parts = {
+    ...(step.values && { values: step.values }),
+    ...(step.default && { default: step.default }),
+  }
+  return derived(predictAll(parts, here), () => answerRule(answerSpecOf(step, knownValues(here))))
+}
+
+export function planWait(lines: PlanLines, step: WaitStep, here: PlanContext): void {
+  const { time, waitMs } = step
+  lines.setUnknown(step, here, `“${lines.summary(step, here)}” comes first`)
+  if (time === undefined)
+    return lines.add(step, here, waitMs ? certaintyOf(predictTemplate(waitMs, here)) : { certainty: 'sure' })
+  const said = derived(predictAll({ ...time }, here), () => whenItGoesOn(lines, time, here))
+  if (said.kind === 'wrong') return lines.addFailing(step, here, said)
+  lines.add(step, here, { ...certaintyOf(said), ...(said.kind === 'value' && { said: said.value }) })
+}
+
+function whenItGoesOn({ start }: PlanLines, time: TimeTemplates, here: PlanContext): string {
+  const nowMs = Date.parse(String(recordOf(start.given.run)['startedAt']))
+  const found = findOpening({ ...waitedTimeOf(time, knownValues(here)), nowMs })
+  const { fromMs, toMs } = reachable(found, nowMs)
+  const closes = toMs === undefined ? '' : `; the window closes at ${isoTime(toMs)}`
+  return `a run that got here now would go on ${fromMs <= nowMs ? 'at once' : `at ${isoTime(fromMs)}`}${closes}`
+}
+
+/** A value that follows from predicted ones. If `derive` throws, the run would fail there too. */
+function derived(from: Prediction<unknown>, derive: () => string): Prediction<string> {
+  if (from.kind !== 'value') return from
+  try {
+    return { ...from, value: derive() }
+  } catch (error) {
+    return { kind: 'wrong', message: messageOf(error) }
+  }
+}
