@@ -28,10 +28,15 @@ export function readPlan(text: string, file: string): PlanFile {
     throw new Rejected(
       `The run planned in ${file} would be refused: ${plan.verdict.why} Nothing was started.`,
     )
-  const { fingerprint, lock } = plan
+  const { inventoryDigest, fingerprint, lock } = plan
   return {
     plan,
-    pin: { sha256, ...(fingerprint !== undefined && { fingerprint }), ...(lock && { lock: lock.digest }) },
+    pin: {
+      sha256,
+      ...(fingerprint !== undefined && { fingerprint }),
+      ...(inventoryDigest !== undefined && { inventoryDigest }),
+      ...(lock && { lock: lock.digest }),
+    },
   }
 }
 

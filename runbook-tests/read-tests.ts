@@ -12,6 +12,7 @@ export interface TestFile {
   /** The runbook's file, relative to the test file. Undefined for `NAME.yaml` beside `NAME.test.yaml`. */
   readonly runbook: string | undefined
   readonly inputs: TestCase['inputs']
+  readonly inventory?: TestCase['inventory']
   readonly given: TestCase['given']
   readonly startsAt?: TestCase['startsAt']
   readonly tests: readonly Test[]
@@ -32,9 +33,9 @@ export function readTests(file: string, text: string): Checked<TestFile> {
   const tests = nodes.map((node) => ({ node, shaped: checkShape(source, node, caseSchema, 'a test') }))
   const problems = [...problemsOf(shaped), ...tests.flatMap((test) => problemsOf(test.shaped))]
   if (!shaped.ok || problems.length > 0) return { ok: false, problems }
-  const { runbook, inputs, given, startsAt } = shaped.value
+  const { runbook, inputs, inventory, given, startsAt } = shaped.value
   const valid = tests.flatMap(({ node, shaped: one }) => (one.ok ? [{ ...one.value, node }] : []))
-  return { ok: true, value: { source, root, runbook, inputs, given, startsAt, tests: valid } }
+  return { ok: true, value: { source, root, runbook, inputs, inventory, given, startsAt, tests: valid } }
 }
 
 const problemsOf = (shaped: ReturnType<typeof checkShape<z.ZodType>>): readonly Problem[] =>

@@ -27,6 +27,7 @@ export async function runTest(
 ): Promise<TestResult> {
   const script = {
     inputs: { ...file.inputs, ...test.inputs },
+    inventories: [file.inventory, test.inventory],
     given: [file.given, test.given] as const,
     decide: test.decide.map(decisionOf),
     startMs: parseMoment(test.startsAt ?? file.startsAt ?? defaultStart),
@@ -47,6 +48,8 @@ function decisionOf(item: unknown): ScriptedDecision {
 /** A runbook fails when it reads a field that the test does not give. */
 function missingFieldHint({ message, waits }: PlayedRun): string | undefined {
   const messages = [message, ...waits.map(({ failure }) => failure.message)].join(' ')
+  if (/unknown variable: inventory|matches no host/i.test(messages))
+    return 'Give the hosts, groups and clusters that the runbook reads under "inventory".'
   const missing = /no such key: (\w+)/i.exec(messages)?.[1]
   return missing === undefined
     ? undefined

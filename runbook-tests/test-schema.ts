@@ -4,6 +4,7 @@ import { parseMoment } from '../dsl/util/moment.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import type { DecisionKind, StepStatus } from '../workflows/contract/ports.ts'
 import type { RunEnd } from '../workflows/interpreter/run-end.ts'
+import { testInventorySchema } from './test-inventory.ts'
 
 /** The structure of a test file. `checkTests` checks it against the runbook and the actions. */
 
@@ -135,6 +136,7 @@ export const expectSchema = z.strictObject({
 export const caseSchema = z.strictObject({
   name: text.describe('The name of the test, as a sentence.'),
   inputs: inputs.describe(inputsText).default({}),
+  inventory: testInventorySchema,
   given: given.describe(givenText).default({}),
   startsAt,
   decide: z
@@ -151,6 +153,7 @@ export const testFileSchema = z.strictObject({
     .describe('The file of the runbook, relative to this file. The default for NAME.test.yaml is NAME.yaml.')
     .optional(),
   inputs: inputs.describe(inputsText).default({}),
+  inventory: testInventorySchema,
   given: given.describe(givenText).default({}),
   startsAt,
   tests: z

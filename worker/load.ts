@@ -27,6 +27,8 @@ export interface Loaded {
   readonly inputs: Readonly<Record<string, Json>>
   /** What the run keeps of the inventory. */
   readonly inventory?: Readonly<Record<string, Json>>
+  /** The SHA-256 of `inventory` and of the selected hosts. */
+  readonly inventoryDigest?: string
   /** The SHA-256 of the program's canonical JSON, in hex. */
   readonly hash: string
   /** About the files of the runbook, one line each. */
@@ -44,13 +46,21 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
     )
   }
   refuseUnknownCluster(program, checked.value)
-  return {
+  const loaded = {
     program,
     inputs: checked.value,
     hash,
     ...(warnings.length > 0 && { warnings }),
     ...keptOf(program, checked.value, inventory),
   }
+  return { ...loaded, ...digestOf(loaded) }
+}
+
+function digestOf({ program, inputs, inventory }: Loaded): Pick<Loaded, 'inventoryDigest'> {
+  const selected = Object.entries(inputs).filter(([name]) => program.inputs[name]?.type === 'hosts')
+  if (selected.length === 0 && inventory === undefined) return {}
+  const text = canonicalText({ selected, inventory: inventory ?? {} })
+  return { inventoryDigest: createHash('sha256').update(text).digest('hex') }
 }
 
 /** Throws `InputError` for what the inventory lacks, and for a secret, which Temporal and the record would keep. */

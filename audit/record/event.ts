@@ -132,6 +132,7 @@ export interface RunBegan {
   readonly hash: string
   readonly program: string
   readonly inputs: Json
+  readonly inventory?: Json
   readonly by: string
   readonly reason?: string
   readonly cluster?: string

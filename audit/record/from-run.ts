@@ -15,7 +15,10 @@ type RunRef = Pick<RunIdentity, 'id' | 'key'>
 
 export interface RunStart {
   readonly whose: RunRef
-  readonly loaded: Pick<LoadedRun, 'program' | 'inputs' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock'>
+  readonly loaded: Pick<
+    LoadedRun,
+    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock'
+  >
   /** Digest of the blob with `programText`. */
   readonly program: string
   readonly at: string
@@ -44,6 +47,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       hash,
       program,
       inputs,
+      ...(loaded.inventory && { inventory: loaded.inventory }),
       by,
       ...(reason === undefined || reason === '' ? {} : { reason }),
       ...(cluster !== undefined && { cluster }),

@@ -1,6 +1,6 @@
 import { everyStep } from '../program/every-step.ts'
 import type { Program, Step } from '../program/program.ts'
-import { isQuestion } from '../program/waiting-steps.ts'
+import { isQuestion } from '../program/program.ts'
 
 /**
  * Marks a program in which a `rescue` or a `continue` could pass over a person's no. Other programs stay without the

@@ -1,7 +1,7 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 import { everyNode, loopBody } from './cel-tree.ts'
 import { functionsByName } from './functions/all.ts'
-import { entriesOf, reserveList, reserveText, spend, spendOn } from './work.ts'
+import { entriesOf, reserveList, reserveText, spend, spendOn } from './functions/work.ts'
 
 /**
  * Makes a checked expression count its work. The checker of cel-js 8.0.0 gives each operator, call and loop a

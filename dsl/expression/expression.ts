@@ -1,13 +1,13 @@
 import { meter } from './cel-meter.ts'
 import { readsOf } from './cel-tree.ts'
-import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
+import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './functions/cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
 import { isJsonMap, isRecord, mapValues, own, type Json } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
 import { type PartRead, partsRead, pathOf } from './parts-read.ts'
 import { WantedParts } from './wanted-parts.ts'
-import { limits, resetWork } from './work.ts'
+import { limits, resetWork } from './functions/work.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
 export type ExpressionScope = Readonly<Record<string, Json>>

@@ -1,7 +1,7 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 import { stepsOf } from './cel-meter.ts'
 import { sortedByKeys } from './functions/order.ts'
-import { spend } from './work.ts'
+import { spend } from './functions/work.ts'
 
 interface MacroCall {
   readonly args: readonly ASTNode[]

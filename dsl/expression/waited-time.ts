@@ -4,8 +4,7 @@ import { parseMoment } from '../util/moment.ts'
 import { messageOf } from '../util/text.ts'
 import { nextOpening, type Opening, parseWindow } from '../util/time-window.ts'
 import { wallClockOf } from '../util/time-zone.ts'
-import type { Step } from '../program/program.ts'
-import type { TimeTemplates } from '../program/waiting-steps.ts'
+import type { Step, TimeTemplates } from '../program/program.ts'
 
 /** The time of a `wait`, with its values filled in. It has `until` or `window`. */
 export type WaitedTime = { readonly [Key in keyof TimeTemplates]: string }

@@ -1,8 +1,16 @@
 import { answerRule } from '../program/answer.ts'
-import type { AskStep, QuestionStep, WaitStep } from '../program/waiting-steps.ts'
+import type {
+  AskStep,
+  Effect,
+  ForEachStep,
+  Program,
+  QuestionStep,
+  Step,
+  Template,
+  WaitStep,
+} from '../program/program.ts'
 import { durationText } from '../util/duration.ts'
 import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
-import type { Effect, ForEachStep, Program, Step, Template } from '../program/program.ts'
 
 export interface ProgramWithSource {
   readonly program: Program

@@ -4,7 +4,7 @@ import type { Policy } from './policy.ts'
 import { everyStep } from '../program/every-step.ts'
 import { runOptionsKey } from '../program/run-options.ts'
 import type { Program } from '../program/program.ts'
-import { isQuestion } from '../program/waiting-steps.ts'
+import { isQuestion } from '../program/program.ts'
 
 /** Explains, one sentence for each step, which questions of a program nobody could answer. */
 export function unanswerable(

@@ -17,7 +17,12 @@ steps:
     end: false alarm
   - id: worst
     uses: host.run.read
-    with: { env: { DIR: '${{ inputs.mountpoint }}' }, run: 'du -xs "$DIR"/* | sort -rn | head -5', returns: lines }
+    with:
+      {
+        env: { DIR: '${{ inputs.mountpoint }}' },
+        run: 'du -xs "$DIR"/* | sort -rn | head -5',
+        returns: lines,
+      }
   - id: choose
     ask:
       message: 'The largest directories: ${{ steps.worst.returned.join(", ") }}. What now?'

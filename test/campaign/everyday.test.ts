@@ -23,7 +23,10 @@ const noted = () => readFileSync(at('noted'), 'utf8').split('\n').slice(0, -1)
 const start = (runbook: string, inputs: Inputs) => startRun(world.connection, runbook, inputs)
 
 beforeAll(async () => {
-  const settings = { QUORATE_RUNBOOKS: resolve(__dirname, '../../examples/everyday'), API_AUTH: 'Bearer for-a-test' }
+  const settings = {
+    QUORATE_RUNBOOKS: resolve(__dirname, '../../examples/everyday'),
+    API_AUTH: 'Bearer for-a-test',
+  }
   world = await startWorld({ settings })
   const { clusters: _none, ...inventory } = parse(readFileSync(world.lab.inventory, 'utf8'))
   for (const { name, layout } of world.lab.hosts) {
@@ -33,7 +36,10 @@ beforeAll(async () => {
       writeFileSync(join(layout.bin, program), script, { mode: 0o755 })
     }
   }
-  writeFileSync(world.lab.inventory, stringify({ ...inventory, groups: { web: ['h1', 'h2', 'h3'], balancers: ['h4'] } }))
+  writeFileSync(
+    world.lab.inventory,
+    stringify({ ...inventory, groups: { web: ['h1', 'h2', 'h3'], balancers: ['h4'] } }),
+  )
   server = createServer(async (request, response) => {
     const query = new URL(request.url ?? '', url).searchParams.get('query')
     requests.push(query ?? `${request.method} ${request.headers.authorization} ${await text(request)}`)
@@ -54,7 +60,9 @@ afterAll(async () => {
 test('web servers are updated two at a time, and a bad release is rolled back', async () => {
   await (await start('web-rolling-update', { version: '2.4' })).result()
   const balancer = noted().filter((line) => line.startsWith('h4'))
-  expect(balancer.slice(0, 4).toSorted()).toEqual(['disable h1', 'disable h2', 'enable h1', 'enable h2'].map((one) => `h4 lbctl ${one}`))
+  expect(balancer.slice(0, 4).toSorted()).toEqual(
+    ['disable h1', 'disable h2', 'enable h1', 'enable h2'].map((one) => `h4 lbctl ${one}`),
+  )
   expect(balancer.slice(4)).toEqual(['h4 lbctl disable h3', 'h4 lbctl enable h3'])
   const run = await start('web-rolling-update', { version: 'broken', web: 'h3' })
   expect((await waitingOf(run)).offers).toContain('rollback')

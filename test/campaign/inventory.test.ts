@@ -118,13 +118,29 @@ test('a run and its record keep the hosts and values of its start, and own actio
   expect(['h1-81-bob', 'h2-82-bob', 'h3-83-bob'].every(touched)).toBe(true)
   const [began] = ofName(await recordedEvents(recordOf(world), run.id), 'run.began')
   expect(began?.data.inputs).toMatchObject({ on: ['h2', 'h1'] })
+  expect(began?.data.inventory).toEqual({
+    hosts: {
+      h1: { vars: { port: 81 } },
+      h2: { vars: { port: 82 } },
+      h3: { labels: { zone: 'c' }, vars: { port: 83 } },
+    },
+    groups: {},
+  })
 })
 
-test('a plan shows the hosts and values, and is carried out', async () => {
+test('a plan shows the hosts and values, and is carried out only with the same', async () => {
   const file = join(own, 'plan.json')
   writeHosts(70, ['h1'])
   const { out } = await command('plan', 'roll', '-i', 'on=web', '--out', file)
   expect(out).toMatch(/h1-71-ada[^]*h3-73-ada/)
+  for (const [port, web] of [
+    [70, 'h2'],
+    [60, 'h1'],
+  ] as const) {
+    writeHosts(port, [web])
+    expect((await command('run', '--plan', file)).out).toMatch(/inventory\s+has\s+changed/)
+  }
+  writeHosts(70, ['h1'])
   expect(await command('run', '--plan', file)).toMatchObject({ code: 0 })
   expect(touched('h1-71-ada')).toBe(true)
 })

@@ -401,9 +401,7 @@ test('a run without a cluster cannot stop a member, and changes its host under t
   expect(await failureMessage(stops)).toMatch(/would disrupt h1, which belongs to the cluster/)
   const changes = await begin('on-a-host', { stops: false })
   await waitingOf(changes)
-  expect(await failureMessage(await begin('stop-all'))).toContain(
-    `demo is locked by the run ${changes.id}`,
-  )
+  expect(await failureMessage(await begin('stop-all'))).toContain(`demo is locked by the run ${changes.id}`)
   await changes.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
   await changes.result()
   expect(await countLive()).toBe(3)

@@ -1,5 +1,4 @@
-import type { AssertStep, CallStep, Effect, Expression, ForEachStep, GateStep, GroupStep, NotifyStep, ParallelStep, PinnedAction, Program, SetStep, Step, Template, UsesStep } from '../../dsl/program/program.ts'
-import type { ApproveStep, AskStep, ManualStep, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { ApproveStep, AskStep, AssertStep, CallStep, Effect, Expression, ForEachStep, GateStep, GroupStep, ManualStep, NotifyStep, ParallelStep, PinnedAction, Program, SetStep, Step, Template, UsesStep, WaitStep } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
 /** Functions that build programs for tests, in the form that the compiler produces. */

@@ -74,7 +74,17 @@ export const rules: Readonly<Record<string, ImportRule>> = {
 
 /** The layers of a top-level directory, from the bottom up. A file may import from its own directory and from those before it. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
-  dsl: ['util', 'program', 'yaml', 'expression', 'inventory', 'policy', 'compile', 'pages'],
+  dsl: [
+    'util',
+    'program',
+    'yaml',
+    'expression/functions',
+    'expression',
+    'inventory',
+    'policy',
+    'compile',
+    'pages',
+  ],
   workflows: ['contract', 'decisions', 'interpreter', 'run', 'fleet', 'plan', 'catalogue', '.'],
   activities: [
     'common',

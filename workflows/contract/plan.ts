@@ -31,6 +31,8 @@ export interface Plan {
   readonly inputs: Readonly<Record<string, Json>>
   /** The parts of the inventory that the run would keep for its expressions. */
   readonly inventory?: Readonly<Record<string, Json>>
+  /** The sha256 of `inventory` and the selected hosts. A run of this plan must have the same. */
+  readonly inventoryDigest?: string
   /** The declared type of each input, so that clients can show `10s` for the milliseconds in `inputs`. */
   readonly types?: Readonly<Record<string, InputSpec['type']>>
   readonly effect: Effect

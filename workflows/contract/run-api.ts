@@ -120,6 +120,8 @@ export interface PlanPin {
   /** The sha256 of the whole plan, in hex. */
   readonly sha256: string
   readonly fingerprint?: Fingerprint
+  /** See `LoadedRun`. */
+  readonly inventoryDigest?: string
   /** For a run without a cluster: the `digest` of its lock. */
   readonly lock?: string
 }
@@ -264,6 +266,8 @@ export interface LoadedRun {
   readonly inputs: Readonly<Record<string, Json>>
   /** The parts of the inventory that the program may read, as they were at the start. Missing if it reads none. */
   readonly inventory?: Readonly<Record<string, Json>>
+  /** The sha256 of `inventory` and the selected hosts, in hex. Missing if there are neither. */
+  readonly inventoryDigest?: string
   /** The sha256 of the program's canonical JSON, in hex. */
   readonly hash: string
   readonly by: string

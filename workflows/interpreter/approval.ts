@@ -1,11 +1,17 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
-import type { Expression, Json, Template } from '../../dsl/program/program.ts'
+import type {
+  AskStep,
+  Expression,
+  Json,
+  ManualStep,
+  QuestionStep,
+  Template,
+} from '../../dsl/program/program.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { answerText, checkChoices, longestAnswer } from '../../dsl/program/answer.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { checkValue } from '../../dsl/program/inputs.ts'
-import type { AskStep, ManualStep, QuestionStep } from '../../dsl/program/waiting-steps.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'

@@ -1,6 +1,6 @@
 import type { OnFailure, Step } from '../../dsl/program/program.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
-import { isQuestion } from '../../dsl/program/waiting-steps.ts'
+import { isQuestion } from '../../dsl/program/program.ts'
 import { Always } from './always.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'

@@ -5,12 +5,12 @@ import type {
   Json,
   NotifyStep,
   PinnedAction,
+  QuestionStep,
   RetrySpec,
   Step,
   Template,
   UsesStep,
 } from '../../dsl/program/program.ts'
-import type { QuestionStep } from '../../dsl/program/waiting-steps.ts'
 import { approvalOf } from './approval.ts'
 import { isEffect } from './effect.ts'
 import { orStepFailure, StepFailure } from './failure.ts'

@@ -6,7 +6,7 @@ import {
   waitedTimeOf,
   waitedTimeText,
 } from '../../dsl/expression/waited-time.ts'
-import type { WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { WaitStep } from '../../dsl/program/program.ts'
 import { longestWaitMs } from '../../dsl/compile/wait.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
 import type { Direction, Run } from './run.ts'

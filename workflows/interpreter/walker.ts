@@ -1,6 +1,6 @@
 import { asText, holds } from '../../dsl/expression/expression.ts'
 import type { CallStep, Expression, ForEachStep, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
-import { isQuestion } from '../../dsl/program/waiting-steps.ts'
+import { isQuestion } from '../../dsl/program/program.ts'
 import { answeredBy } from './approval.ts'
 import { enteredCallee, outputsOf } from './callee.ts'
 import {

@@ -1,6 +1,5 @@
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
-import type { GateStep, Json, Program, Step, UsesStep } from '../../dsl/program/program.ts'
-import type { ManualStep } from '../../dsl/program/waiting-steps.ts'
+import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import type { StepContext } from '../interpreter/step-context.ts'
 import type { Condition, PlannedStep, PlanPorts, PlanVerdict } from '../contract/plan.ts'
 import { type Doubt, type Doubts, knownValues, markOf, predictEach } from './plan-knowledge.ts'

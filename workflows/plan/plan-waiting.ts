@@ -1,6 +1,6 @@
 import { answerRule } from '../../dsl/program/answer.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
-import type { AskStep, QuestionStep, TimeTemplates, WaitStep } from '../../dsl/program/waiting-steps.ts'
+import type { AskStep, QuestionStep, TimeTemplates, WaitStep } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { isoTime, messageOf } from '../../dsl/util/text.ts'
 import { answerSpecOf } from '../interpreter/approval.ts'

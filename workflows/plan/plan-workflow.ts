@@ -123,6 +123,7 @@ async function planned(
     given,
     inputs,
     ...(inventory && { inventory }),
+    ...(loaded.inventoryDigest !== undefined && { inventoryDigest: loaded.inventoryDigest }),
     types: Object.fromEntries(Object.entries(program.inputs).map(([name, { type }]) => [name, type])),
     effect: program.effect,
     by: loaded.by,

@@ -155,6 +155,12 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
       'InputError',
       `The runbook "${runbook}" has changed since this run was asked for: ${loaded.hash.slice(0, 12)} instead of ${hash.slice(0, 12)}. Nothing was touched.`,
     )
+  const planned = memoOf().plan?.inventoryDigest
+  if (planned !== undefined && planned !== loaded.inventoryDigest)
+    throw failure(
+      'InputError',
+      'The inventory has changed since the plan was made: the run would select other hosts, or read other values. Nothing was touched. Make a new plan (`quorate plan`) and check what is different.',
+    )
   const cluster = clusterOf(loaded)
   return {
     loaded,

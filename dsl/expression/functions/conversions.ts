@@ -1,7 +1,7 @@
 import { bytesText } from '../../util/duration.ts'
 import type { Json } from '../../util/json.ts'
-import { allDoubles, doubleTree, fromCel, toCel, type DoubleTree } from '../cel-values.ts'
-import { limits, spend, spendOn } from '../work.ts'
+import { allDoubles, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
+import { limits, spend, spendOn } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 import { fitting } from './texts.ts'
 

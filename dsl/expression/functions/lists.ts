@@ -1,6 +1,6 @@
 import { canonicalText } from '../../util/canonical.ts'
-import { fromCel } from '../cel-values.ts'
-import { reserveList, spend, spendOn } from '../work.ts'
+import { fromCel } from './cel-values.ts'
+import { reserveList, spend, spendOn } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 import { compare, sortedByKeys } from './order.ts'
 

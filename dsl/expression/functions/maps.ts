@@ -1,4 +1,4 @@
-import { entriesOf, spend } from '../work.ts'
+import { entriesOf, spend } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 import { compare } from './order.ts'
 

@@ -1,4 +1,4 @@
-import { spend, spendOn } from '../work.ts'
+import { spend, spendOn } from './work.ts'
 
 /** Sorts by keys in ascending order, false before true. Items with equal keys keep their order. */
 export function sortedByKeys(items: readonly unknown[], keys: readonly unknown[]): readonly unknown[] {

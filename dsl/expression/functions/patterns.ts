@@ -1,5 +1,5 @@
-import { patternOf, type Pattern } from '../pattern.ts'
-import { spend } from '../work.ts'
+import { patternOf, type Pattern } from './pattern.ts'
+import { spend } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 
 export const patterns: readonly FunctionSpec[] = [

@@ -1,4 +1,4 @@
-import { charactersPerStep, reserveList, reserveText, spend, spendOn } from '../work.ts'
+import { charactersPerStep, reserveList, reserveText, spend, spendOn } from './work.ts'
 import type { FunctionSpec } from './function-spec.ts'
 
 export const texts: readonly FunctionSpec[] = [

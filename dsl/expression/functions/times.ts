@@ -1,6 +1,6 @@
 import { Duration } from '@marcbachmann/cel-js/evaluator'
 import { durationText } from '../../util/duration.ts'
-import { spend } from '../work.ts'
+import { spend } from './work.ts'
 import type { FunctionSpec } from './function-spec.ts'
 import { fitting, lengthOf } from './texts.ts'
 

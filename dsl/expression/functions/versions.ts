@@ -1,5 +1,5 @@
 import { shortened } from '../../util/text.ts'
-import { spend } from '../work.ts'
+import { spend } from './work.ts'
 import type { FunctionSpec } from './function-spec.ts'
 import { compare } from './order.ts'
 

@@ -1,4 +1,4 @@
-import { isJsonList, isRecord, type Json } from '../util/json.ts'
+import { isJsonList, isRecord, type Json } from '../../util/json.ts'
 import { entriesOf, grouped, limits } from './work.ts'
 
 /** A value inside cel-js. Objects become Maps, so that keys such as `constructor` have no special meaning. */
