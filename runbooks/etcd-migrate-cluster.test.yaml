@@ -14,7 +14,7 @@ given:
   dir.copy: { bytesSent: 1 }
   dir.setAside: { path: /data.aside }
   # The steps of a move are tested beside etcd-migrate-node. Here it sees each member down, and then on its new host.
-  back: { members: [host: host-5, host: host-4, {}] }
+  joined: { members: [host: host-5, host: host-4, {}] }
   before: { members: [{}, {}, {}] }
   now: { members: [{}, {}, {}] }
   after: { members: [{}, {}, {}] }

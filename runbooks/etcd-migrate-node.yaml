@@ -85,8 +85,7 @@ steps:
           from: ${{ vars.old.host }}
         undo: etcd.config.restore
   - call: etcd.start-copy
-  - id: joined
-    name: ${{ inputs.member }} joins from ${{ inputs.to }}
+  - name: ${{ inputs.member }} joins from ${{ inputs.to }}
     call: etcd.healthy-again
     with:
       id: ${{ vars.old.id }}

@@ -12,7 +12,7 @@ inputs:
   runs: { type: string, default: '', description: The version that it must run }
   movedTo: { type: string, default: '', description: 'Its new host, which the inventory does not know yet' }
 steps:
-  - id: back
+  - id: joined
     name: >-
       ${{ inputs.member }} is healthy
       ${{ inputs.runs + inputs.movedTo == '' ? 'again' : 'on ' + inputs.runs + inputs.movedTo }}, and stays so

@@ -112,7 +112,7 @@ describe('a plan changes nothing, and', () => {
     expect(stepOf(made, /new peer address/).preview?.changes).toEqual([
       expect.objectContaining({ kind: 'call', call: 'Cluster.MemberUpdate' }),
     ])
-    expect(made.noReturn).toEqual([expect.objectContaining({ step: 'joined' })])
+    expect(made.noReturn).toEqual([expect.objectContaining({ summary: 'etcd-2 joins from h4' })])
     expect(text).toContain('~ etcd-2 host h2 → h4')
     expect(text.split('\n').filter((line) => line.length > 110)).toEqual([])
   })
