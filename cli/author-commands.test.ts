@@ -35,6 +35,12 @@ test('the examples are valid, and their tests pass', async () => {
   expect(code).toBe(0)
 })
 
+test('so are the everyday runbooks', async () => {
+  const everyday = join(root, 'examples', 'everyday')
+  expect(await inProcess(['lint', everyday])).toMatchObject({ code: 0 })
+  expect((await inProcess(['test', everyday])).out).toMatch(/9 passed, 0 failed$/)
+})
+
 test('an action that was just begun is sound, and so is the runbook that uses it', async () => {
   const out = at('action')
   expect(await quorate('new', 'action', 'node.space', '--out', out)).toMatchObject({ code: 0 })

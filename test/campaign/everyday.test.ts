@@ -40,10 +40,12 @@ beforeAll(async () => {
     world.lab.inventory,
     stringify({ ...inventory, groups: { web: ['h1', 'h2', 'h3'], balancers: ['h4'] } }),
   )
-  server = createServer(async (request, response) => {
-    const query = new URL(request.url ?? '', url).searchParams.get('query')
-    requests.push(query ?? `${request.method} ${request.headers.authorization} ${await text(request)}`)
-    response.end(JSON.stringify({ data: { result: [{ value: [0, String(freeBytes)] }] } }))
+  server = createServer((request, response) => {
+    void text(request).then((body) => {
+      const query = new URL(request.url ?? '', url).searchParams.get('query')
+      requests.push(query ?? `${request.method} ${request.headers.authorization} ${body}`)
+      return response.end(JSON.stringify({ data: { result: [{ value: [0, String(freeBytes)] }] } }))
+    })
   })
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
