@@ -1,9 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defaultPayloadConverter, defineSearchAttributeKey, SearchAttributeType } from '@temporalio/common'
 import type { WorkflowExecutionDescription, WorkflowExecutionInfo } from '@temporalio/client'
 import { type Availability, availabilityIn } from '../dsl/inventory/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import { withoutHelpers } from '../dsl/pages/run-page.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
@@ -113,10 +115,13 @@ export async function describeRun(
   const handle = connection.client.workflow.getHandle(id)
   const description = await connection.ask(() => handle.describe().catch(unknownRun(id)))
   const summary = summaryOf(description)
-  const version = `${description.runId}/${description.historyLength}`
+  const version = versionOf(description)
   const known = before?.version === version ? before.status : undefined
   const [status, ending] = await Promise.all([
-    known ?? queryRun<RunStatus>(connection, id, 'status', summary.open ? openTimeoutMs : endedTimeoutMs),
+    known ??
+      (summary.open
+        ? askOpenRun(connection, description)
+        : queryRun<RunStatus>(connection, id, 'status', endedTimeoutMs)),
     summary.open ? undefined : connection.ask(() => readEnding(handle)),
   ])
   const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
@@ -135,6 +140,29 @@ export async function describeRun(
     ...clusterOf(description, status),
     progress: progressOf(description),
   }
+}
+
+const versionOf = ({ runId, historyLength }: WorkflowExecutionDescription): string =>
+  `${runId}/${historyLength}`
+
+/**
+ * A query waits for the task that a worker has in hand, and may fail when the run continues as new. So it is sent again
+ * while a worker has a task or the history grows, for as long as one task may take.
+ */
+async function askOpenRun(
+  connection: TemporalConnection,
+  before: WorkflowExecutionDescription,
+  untilMs = Date.now() + workflowTaskTimeout,
+): Promise<RunStatus | undefined> {
+  const { workflowId } = before
+  const askedMs = Date.now()
+  const status = await queryRun<RunStatus>(connection, workflowId, 'status', openTimeoutMs)
+  if (status !== undefined || Date.now() > untilMs) return status
+  // A query that fails at once must leave the worker time to take the next task.
+  await sleep(Math.max(0, askedMs + 1000 - Date.now()))
+  const now = await connection.ask(() => connection.client.workflow.getHandle(workflowId).describe())
+  const isAtWork = Boolean(now.raw.pendingWorkflowTask?.startedTime) || versionOf(now) !== versionOf(before)
+  return isAtWork ? askOpenRun(connection, now, untilMs) : undefined
 }
 
 /** A run that was terminated still believes that its step runs, or that it waits. */

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 import { describeRun, type RunSnapshot } from './run.ts'
@@ -19,6 +20,8 @@ export async function* watchRun(
 ): AsyncGenerator<RunUpdate, void> {
   const { client } = connection
   const watching = new AbortController()
+  // The SDK (1.24, `Connection.createRPCImpl`) adds a listener for each request, and a long run takes many.
+  setMaxListeners(0, watching.signal)
   const result = client.withAbortSignal(watching.signal, () => client.workflow.getHandle(id).result())
   try {
     const signal = AbortSignal.any([watching.signal, ...(options.signal ? [options.signal] : [])])

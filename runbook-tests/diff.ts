@@ -19,8 +19,15 @@ export function diff<Expected, Actual>(
   }).flatMap(({ value, removed, added }) =>
     value.map(({ text }) => `${removed ? '-' : added ? '+' : ' '} ${text}`),
   )
-  return lines.every(isEqual) ? [] : shortened(lines)
+  return lines.every(isEqual) ? [] : firstLines(shortened(lines))
 }
+
+const MOST_LINES = 200
+
+const firstLines = (lines: readonly string[]): readonly string[] =>
+  lines.length <= MOST_LINES
+    ? lines
+    : [...lines.slice(0, MOST_LINES), `  … ${lines.length - MOST_LINES} more lines`]
 
 const CONTEXT_LINES = 3
 

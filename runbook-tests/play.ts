@@ -48,8 +48,8 @@ export async function play(program: Program, script: Script, complete: CompleteO
   const run = { id: `${program.name}-test`, runbook: program.name }
   const initial = initialValues({ ...start, by: 'tester' }, run, new Date(startMs).toISOString())
   const end = await endOf(interpret(program, initial, ports))
-  const { calls, waits, notices, view, unused } = ports
-  const steps = view?.steps ?? []
+  const { calls, waits, notices, unused } = ports
+  const steps = ports.steps()
   return { ...nothing, ...unusedDecision(unused), ...end, calls, waits, notices, steps, endedMs: ports.now() }
 }
 

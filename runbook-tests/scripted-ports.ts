@@ -13,6 +13,7 @@ import type {
   Ports,
   RunView,
   NoticeResult,
+  StepView,
   Waiting,
 } from '../workflows/contract/ports.ts'
 import type { Answers } from './answers.ts'
@@ -56,13 +57,15 @@ export class TooManyCalls extends Error {
 
 const MOST_ANSWERS = 20_000
 const MOST_REMINDERS = 1000
+/** Each step may have this number of answers besides, so that a long loop is not stopped. */
+const ANSWERS_OF_STEP = 20
 
 /** Ports that answer from a script. Their clock jumps ahead, so waiting takes no time. */
 export class ScriptedPorts implements Ports {
   readonly calls: ActionCall[] = []
   readonly waits: Waiting[] = []
   readonly notices: Notice[] = []
-  view: RunView | undefined
+  steps = (): readonly StepView[] => []
   readonly #answers: Answers
   readonly #decisions: ScriptedDecision[]
   readonly #completeOutput: CompleteOutput
@@ -70,6 +73,7 @@ export class ScriptedPorts implements Ports {
   readonly #outputs = new Map<string, WeakMap<object, Json>>()
   #clockMs: number
   #answered = 0
+  readonly #answeredSteps = new Set<string>()
 
   constructor(
     answers: Answers,
@@ -138,8 +142,8 @@ export class ScriptedPorts implements Ports {
     return Promise.resolve()
   }
 
-  report(view: RunView): void {
-    this.view = view
+  report(_view: RunView, allSteps: () => readonly StepView[]): void {
+    this.steps = allSteps
   }
 
   /** Moves the clock until a question has waited so long, and tells the reminders of its `remind` on the way. */
@@ -166,7 +170,7 @@ export class ScriptedPorts implements Ports {
   }
 
   async #answer(call: ActionCall): Promise<Json> {
-    if (++this.#answered > MOST_ANSWERS)
+    if (++this.#answered > MOST_ANSWERS + this.#answeredSteps.add(call.step).size * ANSWERS_OF_STEP)
       throw new TooManyCalls(`it asked for more than ${MOST_ANSWERS} answers`)
     const answer = this.#answers.next(call.action, call.step)
     if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message)

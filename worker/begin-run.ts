@@ -111,6 +111,7 @@ async function withContext(
     heartbeatTimeoutMs,
     evidence: true,
     inTurns: true,
+    longLoops: true,
     taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(options),
     ui,

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { ApplicationFailure } from '@temporalio/common'
 import type { Action } from '../activities/engine/action/action.ts'
 import type { Environment } from '../activities/engine/action/environment.ts'
@@ -40,11 +41,23 @@ export async function preflight(
       },
     )
   }
-  const changes = await findUpcomingChanges(request, read)
+  // A long loop must not hold up the heartbeats and the other activities of this thread.
+  let steps = 0
+  const changes = await findUpcomingChanges(request, read, () =>
+    ++steps % 200 === 0 ? setImmediate() : undefined,
+  )
   const outside = outsideLock(changes, request, catalogue, await environment.inventory())
-  if (outside.some(({ optional }) => !optional)) return outside
+  if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
   const unmet = await findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
-  return [...(optionalToo ? outside : []), ...unmet]
+  return withinPayload([...(optionalToo ? outside : []), ...unmet])
+}
+
+const mostUnmet = 1000
+
+/** A long loop may have more refusals than Temporal accepts as a result. Those that end the run come first then. */
+function withinPayload(unmet: readonly UnmetPrecondition[]): readonly UnmetPrecondition[] {
+  if (unmet.length <= mostUnmet) return unmet
+  return unmet.toSorted((a, b) => Number(a.optional) - Number(b.optional)).slice(0, mostUnmet)
 }
 
 /** The start of the run has checked the hosts that were known then. These may come from what the run has read since. */

@@ -108,8 +108,10 @@ const FINISHED_STEPS_SHOWN = 2
 /** The current steps and the last finished ones. The others are only counted. */
 function stepLines({ status, progress: [progress], open }: RunSnapshot): readonly Line[] {
   const steps = shownOfRun(status?.view.steps ?? [])
-  const current = steps.filter((step) => ['running', 'waiting', 'asking', 'failed'].includes(step.status))
-  const pending = steps.filter((step) => step.status === 'pending').length
+  const current = steps.filter(
+    (step) => step.folded !== undefined || ['running', 'waiting', 'asking', 'failed'].includes(step.status),
+  )
+  const pending = steps.filter((step) => step.status === 'pending' && !current.includes(step)).length
   const finished = steps.filter((step) => step.status !== 'pending' && !current.includes(step))
   const earlier = finished.length - FINISHED_STEPS_SHOWN
   const working = open ? current.findLast((step) => step.status === 'running') : undefined

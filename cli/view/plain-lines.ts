@@ -39,8 +39,9 @@ function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
 }
 
 /** Returns a key for the state of a step, or `-` for a state without a line. */
-function stateOf({ step, status, startedMs, endedMs }: StepView, now: number): string {
+function stateOf({ step, status, startedMs, endedMs, folded }: StepView, now: number): string {
   if (status === 'pending') return '-'
+  if (folded !== undefined) return `${step} ${Math.floor(folded / 100)}`
   if (status !== 'running') return `${step} ${status} ${endedMs ?? ''}`
   return startedMs !== undefined && now - startedMs > LONG_MS ? `${step} running` : '-'
 }

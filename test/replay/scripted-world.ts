@@ -87,15 +87,15 @@ export class ScriptedWorld implements Ports {
     return Promise.resolve({ kind, by: 'ada', reason: '' })
   }
 
-  boundary(state: RunState, before: Boundary): Promise<void> {
+  boundary(state: () => RunState, before: Boundary): Promise<void> {
     this.boundaries++
     const next = this.#script.at?.(this.boundaries) ?? 'go'
     if (next === 'cancel') this.#cancelled = true
     if (this.#cancelled) return before === 'step' ? Promise.reject(new RunCancelled()) : Promise.resolve()
-    return next === 'cut' && before !== 'ending' ? Promise.reject(new Cut(state)) : Promise.resolve()
+    return next === 'cut' && before !== 'ending' ? Promise.reject(new Cut(state())) : Promise.resolve()
   }
 
   report(view: RunView): void {
-    this.views.push(view)
+    this.views.push({ ...view })
   }
 }

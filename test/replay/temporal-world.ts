@@ -215,7 +215,7 @@ export async function startTemporalWorld(
     onBeside: (act) => void (actBeside = act),
     onCluster: (now) => void (cluster.now = now),
     offer: (program, inputs = {}, more = {}) =>
-      void offered.set(program.name, { program, inputs, hash: `hash of ${program.name}`, by: '', attributes: false, heartbeatTimeoutMs: 10_000, inTurns: true, ...onRecord, ...more }),
+      void offered.set(program.name, { program, inputs, hash: `hash of ${program.name}`, by: '', attributes: false, heartbeatTimeoutMs: 10_000, inTurns: true, longLoops: true, ...onRecord, ...more }),
     start: (runbook, { id = `${runbook}-${randomUUID()}`, input, memo }: StartOptions = {}) =>
       env.client.workflow.start(runbook, {
         taskQueue,

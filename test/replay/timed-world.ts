@@ -61,16 +61,16 @@ export class TimedWorld extends ScriptedWorld {
     return this.calls.length >= (this.#timed.cancelAfter ?? Infinity)
   }
 
-  goesOn(): boolean {
+  mustContinueAsNew(): boolean {
     return this.calls.length >= (this.#cuts[0] ?? Infinity)
   }
 
-  override async boundary(state: RunState, before: Boundary, beside = false): Promise<void> {
+  override async boundary(state: () => RunState, before: Boundary, beside = false): Promise<void> {
     this.boundaries++
     if (this.#cancelled && before === 'step') throw new RunCancelled()
-    if (beside || before === 'ending' || this.#cancelled || !this.goesOn()) return
+    if (beside || before === 'ending' || this.#cancelled || !this.mustContinueAsNew()) return
     this.#cuts.shift()
-    throw new Cut(state)
+    throw new Cut(state())
   }
 
   /** True if a call, a question or a sleep is open. */

@@ -15,7 +15,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js'] },
   workflows: {
     directories: ['dsl'],
-    packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves'],
+    packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves', 'fflate'],
   },
   // It runs runbooks without a cluster.
   'runbook-tests': { directories: ['dsl', 'workflows'], packages: ['diff', 'zod'] },

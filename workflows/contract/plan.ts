@@ -246,6 +246,8 @@ export interface PlanPorts {
   preview(call: ActionCall, model: ClusterModel | undefined, unknown: readonly string[]): Promise<Preview>
   /** Checks the preconditions of all changes, as the run does. Missing if there are none. */
   readonly preflight?: (ended: EndedSteps) => Promise<readonly UnmetPrecondition[]>
+  /** As in `Ports`. */
+  readonly breathe?: (() => Promise<void> | undefined) | undefined
   /** Shows the steps so far. Called after each step. */
   report(steps: readonly PlannedStep[]): void
 }

@@ -13,6 +13,10 @@ import type { Expression, Json, Program } from '../../dsl/program/program.ts'
 export interface Ports {
   /** Settles as `work` does, but only while no other branch runs, and in the order of the calls. */
   readonly inTurn?: (<Value>(work: () => Promise<Value>) => Promise<Value>) | undefined
+  /** Set in runs that are older than the limits of loops. They go through every step, as their histories did. */
+  readonly unlimited?: true | undefined
+  /** Called before each step. Returns a promise to wait for if the run has to let other runs go on. */
+  readonly breathe?: (() => Promise<void> | undefined) | undefined
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
   /** Sends a notice to people. It never throws. The answer says which channels took the notice. */
@@ -30,13 +34,16 @@ export interface Ports {
    * cancel. If the history is long, it ends this execution, and the run continues as new from `state`. With `beside`,
    * it never does so, because other steps may be running.
    */
-  boundary(state: RunState, before: Boundary, beside?: boolean): Promise<void>
+  boundary(state: () => RunState, before: Boundary, beside?: boolean): Promise<void>
   /** Checks the preconditions of all changes, and returns those that would be refused. Missing if there are none. */
   preflight?: ((results: RunState['results']) => Promise<readonly UnmetPrecondition[]>) | undefined
   /** True if the run has to continue as new. The next boundary does that, once no step is running. */
   mustContinueAsNew?(): boolean
-  /** Shows the state of the run. Called after every change. */
-  report(view: RunView): void
+  /**
+   * Shows the state of the run. Called after every change. In a long run, `view.steps` is folded and is computed when
+   * it is read. `allSteps` never folds.
+   */
+  report(view: RunView, allSteps: () => readonly StepView[]): void
 }
 
 /**
@@ -183,7 +190,7 @@ export interface Waiting {
   readonly signedOnly?: true
   readonly sinceMs: number
   readonly rollingBack: boolean
-  /** Summaries of the steps that a rollback would undo, in the order of the rollback. */
+  /** Summaries of the steps that a rollback would undo, in its order. Above 100, the last one counts the rest. */
   readonly takesBack: readonly string[]
   /** Summary of the called runbook that a retry starts again, if retrying the step alone is of no use. */
   readonly anew?: string
@@ -250,6 +257,8 @@ export interface StepView {
   readonly unnamed?: true
   readonly startedMs?: number
   readonly endedMs?: number
+  /** The line stands for this number of iterations with its status. Only runs of more than 1,000 lines have such. */
+  readonly folded?: number
   /** The end of a running wait. */
   readonly untilMs?: number
   readonly note?: string

@@ -112,7 +112,7 @@ export interface RunStatus {
 /** Query `program`. `null` until the program is loaded. */
 export type ProgramAnswer = Program | null
 
-/** Query `state`: the state of the run before its last step. */
+/** Query `state`: the state of the run, with the newest 2,000 results. */
 export type StateAnswer = RunState
 
 /** The plan that a run carries out. The run is refused if the cluster has changed since the plan was made. */
@@ -229,6 +229,7 @@ export type EndType =
 export interface FailureDetails {
   /** The step that failed. */
   readonly step?: string
+  /** Summaries of steps. Above 100, the last one of a list counts the rest. */
   readonly done?: readonly string[]
   readonly unsure?: readonly string[]
   readonly undone?: readonly string[]
@@ -283,6 +284,8 @@ export interface LoadedRun {
   readonly preflight?: true
   /** True if parallel branches go on in an explicit order. Missing in runs that are older than `Turns`. */
   readonly inTurns?: true
+  /** True if loops are limited and paced, and a large state is packed. Missing in older runs. */
+  readonly longLoops?: true
   /** The time that workers allow a workflow task. Missing in older runs. */
   readonly taskTimeoutMs?: number
   /** True if the program may recover a cluster. Missing in runs that are older than `quorate.recovery`. */

@@ -23,7 +23,7 @@ export class Always implements Direction {
 
   beforeStep(): Promise<void> {
     const { ports, memory } = this.#run
-    return ports.boundary(memory.state(), this.#ending ? 'ending' : 'always')
+    return ports.boundary(memory.state, this.#ending ? 'ending' : 'always')
   }
 
   result(path: string): StepResult | undefined {

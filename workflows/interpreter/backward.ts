@@ -46,7 +46,14 @@ export class Backward implements Direction {
   async undoAll(entries: readonly UndoEntry[], tally: () => Tally): Promise<void> {
     this.#tally = tally
     this.#changed = false
-    for (const entry of entries) await this.#undo(entry)
+    const walker = new Walker(this.#run, this)
+    for (const entry of entries) {
+      const around = { ...partContext('undo', entry.context), scope: entry.context.scope.copy() }
+      this.#incompleteEntry = false
+      this.#run.outline.addSteps(entry.context.path, entry.steps, around)
+      if (walker.recall(entry.steps, around)) this.#noteUndone(entry)
+      else await this.#undo(entry, around)
+    }
   }
 
   result(path: string): StepResult | undefined {
@@ -62,7 +69,7 @@ export class Backward implements Direction {
   }
 
   beforeStep(): Promise<void> {
-    return this.#run.ports.boundary(this.#run.memory.state(), 'step')
+    return this.#run.ports.boundary(this.#run.memory.state, 'step')
   }
 
   ended(step: Step, context: StepContext, status: StepResult['status']): void {
@@ -101,20 +108,21 @@ export class Backward implements Direction {
     return this
   }
 
-  async #undo({ context, steps }: UndoEntry): Promise<void> {
-    const { outline } = this.#run
-    const around = { ...partContext('undo', context), scope: context.scope.copy() }
-    this.#incompleteEntry = false
-    outline.addSteps(context.path, steps, around)
+  async #undo(entry: UndoEntry, around: StepContext): Promise<void> {
+    const { context, steps } = entry
     try {
       await new Walker(this.#run, this).walk(steps, around)
     } catch (error) {
-      if (error instanceof RollbackWithdrawn) outline.removeSteps(context.path, steps, around)
+      if (error instanceof RollbackWithdrawn) this.#run.outline.removeSteps(context.path, steps, around)
       throw error
     }
+    this.#noteUndone(entry)
+  }
+
+  #noteUndone({ context }: UndoEntry): void {
     if (this.#incompleteEntry) this.#incomplete.add(context.path)
     else this.#undone.add(context.path)
-    outline.mark(context.path, { status: this.#incompleteEntry ? 'failed' : 'undone' })
+    this.#run.outline.mark(context.path, { status: this.#incompleteEntry ? 'failed' : 'undone' })
     this.#run.report(this.phase)
   }
 

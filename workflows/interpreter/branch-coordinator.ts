@@ -77,13 +77,14 @@ export class BranchCoordinator {
   async runAll(
     group: BranchGroup,
     { count, most }: { readonly count: number; readonly most: number },
-    runBranch: (index: number) => Promise<void>,
+    runBranch: (index: number, abandoned: boolean) => Promise<void> | undefined,
   ): Promise<void> {
     let next = 0
     const worker = async (): Promise<void> => {
       while (next < count) {
         try {
-          await runBranch(next++)
+          const running = runBranch(next++, group.abandoned !== undefined)
+          if (running) await running
         } catch (error) {
           this.#abandon(group, error)
         }
@@ -113,7 +114,7 @@ export class BranchCoordinator {
       this.#active--
       this.#proceed()
       try {
-        await ports.boundary(memory.state(), 'step', true)
+        await ports.boundary(memory.state, 'step', true)
       } finally {
         this.#active++
       }
@@ -286,7 +287,7 @@ export class BranchCoordinator {
     if (this.#waiting.size === 0 || this.#questions.size > 0 || ports.mustContinueAsNew?.() !== true) return
     this.#change('continuing')
     try {
-      await ports.boundary(memory.state(), 'step')
+      await ports.boundary(memory.state, 'step')
       this.#resume()
     } catch (error) {
       this.#change('working')

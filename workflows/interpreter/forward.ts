@@ -11,6 +11,7 @@ import { isWithin, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import { askPeople, type Direction, type Fork, hasBody, passOver, type Run, skippedBy } from './run.ts'
+import { fewNames } from './loop-limits.ts'
 import { EndOfRun, type Tally } from './run-end.ts'
 import { renderText } from './summary.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
@@ -56,7 +57,7 @@ export class Forward implements Direction {
       const { coordinator, branch } = this.#inBranch
       return coordinator.beforeStep(branch, { step, context })
     }
-    return this.#run.ports.boundary(this.#run.memory.state(), 'step')
+    return this.#run.ports.boundary(this.#run.memory.state, 'step')
   }
 
   preflight(step: Step): Promise<void> | undefined {
@@ -76,14 +77,21 @@ export class Forward implements Direction {
       const inBranch = { coordinator, branch: { group, stack } }
       return new Forward(this.#run, this.#backward, this.#runStack, inBranch)
     })
-    return async (most, runBranch) => {
-      try {
-        await coordinator.runAll(group, { count, most }, (index) =>
-          runBranch(directions[index] ?? this, index),
-        )
-      } finally {
-        this.#stack.join(this.#run.memory.order())
-      }
+    const join = () => this.#stack.join(this.#run.memory.order())
+    return {
+      run: async (most, runBranch) => {
+        try {
+          await coordinator.runAll(group, { count, most }, (index, abandoned) =>
+            runBranch(directions[index] ?? this, index, abandoned),
+          )
+        } finally {
+          join()
+        }
+      },
+      recall(recallBranch) {
+        directions.forEach(recallBranch)
+        join()
+      },
     }
   }
 
@@ -295,7 +303,7 @@ export class Forward implements Direction {
       withheld,
       sinceMs: this.#run.ports.now(),
       rollingBack: false,
-      takesBack: this.#namesOf(entries.map(({ context }) => context.path)),
+      takesBack: fewNames(this.#namesOf(entries.map(({ context }) => context.path))),
     }
   }
 

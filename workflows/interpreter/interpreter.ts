@@ -3,6 +3,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import { Backward } from './backward.ts'
 import { RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
+import { tooLongAtStart } from './loop-limits.ts'
 import { Memory, nothingYet } from './memory.ts'
 import { Outline } from './outline.ts'
 import { rootContext, type StepContext } from './step-context.ts'
@@ -32,13 +33,18 @@ export async function interpret(
     summaryOf(step, program.actions, scope.values()),
   )
   const memory = new Memory(state)
-  const report = (phase: RunPhase, waiting?: Waiting): void =>
-    ports.report({
+  const report = (phase: RunPhase, waiting?: Waiting): void => {
+    const short = outline.isLong ? undefined : outline.views()
+    const view = {
       phase,
-      steps: outline.views(),
+      get steps() {
+        return short ?? outline.views(true)
+      },
       ...(waiting ? { waiting } : {}),
       ...(memory.overrides.length === 0 ? {} : { overrides: memory.overrides }),
-    })
+    }
+    ports.report(view, () => short ?? outline.views())
+  }
   const locked = clusterOf(program, root.scope.values())
   const run: Run = { program, ports, memory, outline, locked, override, report }
   const end = await endOf(run, root)
@@ -58,6 +64,13 @@ function clusterOf({ cluster }: Program, values: Values): string | undefined {
 
 async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   const forward = new Forward(run, new Backward(run))
+  const tooLong = run.ports.unlimited ? undefined : tooLongAtStart(run.program.steps, root)
+  if (tooLong) {
+    const { path: step, why: message } = tooLong
+    run.outline.mark(step, { status: 'failed', note: message })
+    const failure = { kind: 'refused', step, summary: run.outline.summary(step), message } as const
+    return { kind: 'failed', failure, tally: forward.tally() }
+  }
   try {
     await new Walker(run, forward).walk(run.program.steps, root)
     return endWithOutputs(run.program, root.scope, forward)

@@ -19,6 +19,10 @@ export class Memory {
   readonly #tried: Map<string, Tried>
   readonly #undone: Map<string, StepResult>
   readonly #failures: Map<string, Failure>
+  /** The keys of `#failures`, by the path of the failed step and of each step around it. */
+  readonly #failuresIn = new Map<string, string[]>()
+  /** The position of each result in the order of completion. */
+  readonly #positions = new Map<string, number>()
   readonly #begun: Set<string>
   #rollback: Omit<RollbackState, 'undone'> | undefined
   #asks: number
@@ -35,9 +39,11 @@ export class Memory {
     this.#asks = state.asks ?? 0
     this.#overrides = state.overrides ?? []
     this.preflight = state.preflight
+    this.#index()
   }
 
-  state(): RunState {
+  /** A copy of everything, so ports get the function and call it only when they need the state. */
+  readonly state = (): RunState => {
     const forward = {
       results: Object.fromEntries(this.#results),
       tried: Object.fromEntries(this.#tried),
@@ -56,6 +62,7 @@ export class Memory {
   }
 
   keep(path: string, result: StepResult): void {
+    if (!this.#results.has(path)) this.#positions.set(path, this.#results.size)
     this.#results.set(path, result)
     if (result.status === 'done') this.#tried.delete(path)
   }
@@ -65,6 +72,46 @@ export class Memory {
     for (const known of this.#results.keys()) if (isWithin(known, path)) this.#results.delete(known)
     for (const known of this.#failures.keys()) if (isWithin(known, path)) this.#failures.delete(known)
     for (const known of this.#begun) if (isWithin(known, path)) this.#begun.delete(known)
+    this.#index()
+  }
+
+  #index(): void {
+    this.#positions.clear()
+    for (const path of this.#results.keys()) this.#positions.set(path, this.#positions.size)
+    this.#failuresIn.clear()
+    for (const [path, failure] of this.#failures) this.#indexFailure(path, failure)
+  }
+
+  #indexFailure(path: string, { step }: Failure): void {
+    for (const outer of pathsAround(step)) {
+      const known = this.#failuresIn.get(outer)
+      if (known) known.push(path)
+      else this.#failuresIn.set(outer, [path])
+    }
+  }
+
+  /** The first recorded failure in the step at `path` that fits, with the step that has to rescue it. */
+  #failureIn(
+    path: string,
+    fits: (rescuer: string, failure: Failure) => boolean,
+  ): readonly [rescuer: string, failure: Failure] | undefined {
+    for (const rescuer of this.#failuresIn.get(path) ?? []) {
+      const failure = this.#failures.get(rescuer)
+      if (failure && fits(rescuer, failure)) return [rescuer, failure]
+    }
+    return undefined
+  }
+
+  /** True if a failure is recorded for the step at `path` or for a step in it. */
+  hasFailureIn(path: string): boolean {
+    return this.#failuresIn.has(path)
+  }
+
+  /** The paths of all steps and iterations in which something has ended or failed. */
+  reached(): ReadonlySet<string> {
+    const failed = this.#rollback ? [this.#rollback.failure.step] : []
+    const paths = [...this.#results.keys(), ...this.#tried.keys(), ...this.#failuresIn.keys(), ...failed]
+    return new Set(paths.flatMap(pathsAround))
   }
 
   /** The failure that the step at a path has to rescue. */
@@ -74,21 +121,20 @@ export class Memory {
 
   /** The recorded failure of the step at `path`, and the step that has to rescue it. */
   leftFor(path: string): readonly [rescuer: string, failure: Failure] | undefined {
-    return [...this.#failures].find(([, { step }]) => step === path)
+    return this.#failureIn(path, (_, { step }) => step === path)
   }
 
   /** The step at `path` or further out that has to rescue a failure inside `path`, if there is one. */
   rescuerLeaving(path: string): string | undefined {
-    return [...this.#failures].find(
-      ([rescuer, { step }]) =>
-        rescuer !== step && isWithin(step, path) && (rescuer === path || !isWithin(rescuer, path)),
+    return this.#failureIn(
+      path,
+      (rescuer, { step }) => rescuer !== step && (rescuer === path || !isWithin(rescuer, path)),
     )?.[0]
   }
 
   /** Returns a function from step path to completion order. */
   order(): (path: string) => number | undefined {
-    const order = new Map([...this.#results.keys()].map((path, index) => [path, index]))
-    return (path) => order.get(path)
+    return (path) => this.#positions.get(path)
   }
 
   /**
@@ -96,7 +142,10 @@ export class Memory {
    * `path` is that of the failed step.
    */
   keepFailure(path: string, failure: Failure): void {
+    const before = this.#failures.get(path)
     this.#failures.set(path, failure)
+    if (before === undefined) this.#indexFailure(path, failure)
+    else if (before.step !== failure.step) this.#index()
   }
 
   begin(path: string): void {
@@ -157,3 +206,7 @@ export class Memory {
     this.#undone.clear()
   }
 }
+
+/** All paths that `path` is within: `a`, `a[x]` and `a[x]/b` for `a[x]/b`. */
+const pathsAround = (path: string): readonly string[] =>
+  [...path.matchAll(/[/[]|$/g)].map(({ index }) => path.slice(0, index))

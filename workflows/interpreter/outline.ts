@@ -1,14 +1,26 @@
 import type { Step } from '../../dsl/program/program.ts'
 import { foreseenCallee } from './callee.ts'
+import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
 import type { StepView } from '../contract/ports.ts'
 
 export type Summarise = (step: Step, context: StepContext) => string
 
-interface Node {
-  view: StepView
-  children: readonly Node[]
+interface Node extends OutlineLine {
+  readonly place: Place | undefined
 }
+
+/** The iteration that a line is in, and the one around its loop. */
+interface Place {
+  readonly loop: LoopLines
+  readonly index: number
+  readonly outer: Place | undefined
+}
+
+/** Above this number of lines, people see the loops of a run folded. */
+const mostUnfolded = 1000
+/** A loop with no more items would not get shorter. */
+const fewItems = 8
 
 /**
  * All steps of a run as people see them, in the order of the runbook. Steps that have not run yet are included.
@@ -21,12 +33,14 @@ export class Outline {
 
   constructor(steps: readonly Step[], root: StepContext, summarise: Summarise) {
     this.#summarise = summarise
-    this.#top = this.#nodesOf(steps, root, 0)
+    this.#top = this.#nodesOf(steps, root, 0, undefined)
   }
 
   mark(path: string, change: Partial<Omit<StepView, 'step' | 'depth'>>): void {
     const node = this.#nodes.get(path)
-    if (node) node.view = { ...node.view, ...change }
+    if (!node) return
+    node.view = { ...node.view, ...change }
+    for (let place = node.place; place; place = place.outer) place.loop.touch(place.index)
   }
 
   summary(path: string): string {
@@ -37,31 +51,35 @@ export class Outline {
     const node = this.#nodes.get(path)
     if (!node) return
     const depth = node.view.depth + 1
-    node.children = bodies.map((body) => {
-      const header = this.#node(body.path, body.label, depth)
-      header.children = this.#nodesOf(steps, body, depth + 1)
-      return header
-    })
+    const loop = new LoopLines(path)
+    for (const [index, body] of bodies.entries()) {
+      const header = this.#node(body.path, body.label, depth, { loop, index, outer: node.place })
+      header.children = this.#nodesOf(steps, body, depth + 1, header.place)
+      loop.iterations.push(header)
+    }
+    node.loop = loop
+    node.children = []
   }
 
   /** Summarises the steps of a called runbook again, now that its inputs are known. */
   setCallee(path: string, callee: StepContext, steps: readonly Step[]): void {
     const node = this.#nodes.get(path)
-    if (node) node.children = this.#nodesOf(steps, callee, node.view.depth + 1)
+    if (node) node.children = this.#nodesOf(steps, callee, node.view.depth + 1, node.place)
   }
 
   addSteps(path: string, steps: readonly Step[], parent: StepContext): void {
     const node = this.#nodes.get(path)
-    if (node) node.children = [...node.children, ...this.#nodesOf(steps, parent, node.view.depth + 1)]
+    if (node)
+      node.children = [...node.children, ...this.#nodesOf(steps, parent, node.view.depth + 1, node.place)]
   }
 
   /** Adds steps below a step, under a line with its own label. */
   addPart(path: string, label: string, steps: readonly Step[], part: StepContext): void {
     const node = this.#nodes.get(path)
     if (!node || node.children.some(({ view }) => view.step === part.path)) return
-    const header = this.#node(part.path, label, node.view.depth + 1)
+    const header = this.#node(part.path, label, node.view.depth + 1, node.place)
     header.view = { ...header.view, status: 'running' }
-    header.children = this.#nodesOf(steps, part, node.view.depth + 2)
+    header.children = this.#nodesOf(steps, part, node.view.depth + 2, node.place)
     node.children = [...node.children, header]
   }
 
@@ -72,27 +90,42 @@ export class Outline {
     node.children = node.children.filter((child) => !removed.has(child.view.step))
   }
 
-  views(): readonly StepView[] {
-    return this.#top.flatMap(flat)
+  get isLong(): boolean {
+    return this.#nodes.size > mostUnfolded
   }
 
-  #nodesOf(steps: readonly Step[], parent: StepContext, depth: number): readonly Node[] {
+  /** All lines. With `folded`, long loops have only the iterations that matter at the moment. */
+  views(folded = false): readonly StepView[] {
+    const views: StepView[] = []
+    const add = ({ view, loop, children }: OutlineLine): void => {
+      views.push(view)
+      if (loop) (folded && loop.iterations.length > fewItems ? loop.folded() : loop.iterations).forEach(add)
+      children.forEach(add)
+    }
+    this.#top.forEach(add)
+    return views
+  }
+
+  #nodesOf(
+    steps: readonly Step[],
+    parent: StepContext,
+    depth: number,
+    place: Place | undefined,
+  ): readonly Node[] {
     return steps.map((step) => {
       const context = contextOf(step, parent)
-      const node = this.#node(context.path, this.#summarise(step, context), depth)
+      const node = this.#node(context.path, this.#summarise(step, context), depth, place)
       if (step.name === undefined && (['steps', 'parallel', 'set'].includes(step.kind) || 'part' in step))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context
-      if ('steps' in step) node.children = this.#nodesOf(step.steps, body, depth + 1)
+      if ('steps' in step) node.children = this.#nodesOf(step.steps, body, depth + 1, place)
       return node
     })
   }
 
-  #node(path: string, summary: string, depth: number): Node {
-    const node: Node = { view: { step: path, summary, status: 'pending', depth }, children: [] }
+  #node(path: string, summary: string, depth: number, place: Place | undefined): Node {
+    const node: Node = { view: { step: path, summary, status: 'pending', depth }, children: [], place }
     this.#nodes.set(path, node)
     return node
   }
 }
-
-const flat = (node: Node): readonly StepView[] => [node.view, ...node.children.flatMap(flat)]

@@ -33,11 +33,16 @@ export interface Run {
   report(phase: RunPhase, waiting?: Waiting): void
 }
 
-/** Runs branches at the same time, at most `most` of them, each with a direction of its own. */
-export type Fork = (
-  most: number,
-  runBranch: (direction: Direction, index: number) => Promise<void>,
-) => Promise<void>
+/** The branches of one step, each with a direction of its own. */
+export interface Fork {
+  /** Runs at most `most` of them at the same time. `abandoned` tells a branch that it can begin no step. */
+  run(
+    most: number,
+    runBranch: (direction: Direction, index: number, abandoned: boolean) => Promise<void> | undefined,
+  ): Promise<void>
+  /** Goes through branches that have all ended in a former execution. */
+  recall(recallBranch: (direction: Direction, index: number) => void): void
+}
 
 /**
  * How a walker treats the steps it goes through. `Forward` is for the steps of the runbook, `Backward` for the undo

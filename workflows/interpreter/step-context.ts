@@ -18,6 +18,8 @@ export interface StepContext {
   readonly quorum: Quorum
   /** Paths of the calls around the step, the outermost first. */
   readonly calls: readonly string[]
+  /** The numbers of items of the loops around the step, multiplied. */
+  readonly times?: number
   /** Path of the innermost step around this one that has a `rescue`. */
   readonly rescuer?: string
   /** Set in a `rescue`: the failure that started it, and the `onFailure` of the rescued step. */
@@ -94,10 +96,11 @@ export function iterations<Context extends StepContext>(
   context: Context,
   scopeOf: () => Scope = () => context.scope,
 ): readonly Iteration<Context>[] {
-  const taken = new Set<string>()
+  const taken = new Map<string, number>()
+  const times = (context.times ?? 1) * items.length
   return items.map((item, index) => {
     const label = unique(labelOf(item, index), taken)
-    return { ...context, path: `${context.path}[${label}]`, scope: scopeOf().with(as, item), label }
+    return { ...context, path: `${context.path}[${label}]`, scope: scopeOf().with(as, item), label, times }
   })
 }
 
@@ -126,9 +129,11 @@ function nameOf(item: Json): string {
   return [name, host, id, key].find((value) => typeof value === 'string') ?? ''
 }
 
-function unique(label: string, taken: Set<string>): string {
+/** `taken` has each label so far, with the last number that was added to it. */
+function unique(label: string, taken: Map<string, number>): string {
+  let number = taken.get(label) ?? 1
   let candidate = label
-  for (let number = 2; taken.has(candidate); number++) candidate = `${label}.${number}`
-  taken.add(candidate)
+  while (taken.has(candidate)) candidate = `${label}.${++number}`
+  taken.set(candidate, 1).set(label, number)
   return candidate
 }

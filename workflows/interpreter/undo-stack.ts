@@ -54,13 +54,10 @@ export class UndoStack {
 
   /** Takes over the entries of the branches, in the order in which their steps ended. */
   join(order: Order): void {
-    this.#entries.push(...this.#branchEntries(order))
-    this.#effects.push(
-      ...merged(
-        this.#branches.map((branch) => branch.#effects),
-        (path) => order(path),
-      ),
-    )
+    const effects = this.#branches.map((branch) => branch.#effects)
+    // A long loop has more of them than a call can have arguments.
+    for (const entry of this.#branchEntries(order)) this.#entries.push(entry)
+    for (const path of merged(effects, order)) this.#effects.push(path)
     this.#alwaysEffects.push(...this.#branches.flatMap((branch) => branch.#alwaysEffects))
     this.#passed.push(...this.#branches.flatMap((branch) => branch.#passed))
     this.#branches = []

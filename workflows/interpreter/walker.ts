@@ -1,5 +1,5 @@
 import { asText, holds } from '../../dsl/expression/expression.ts'
-import type { CallStep, Expression, ForEachStep, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
+import type { CallStep, Expression, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
 import { isQuestion } from '../../dsl/program/program.ts'
 import { answeredBy } from './approval.ts'
 import { enteredCallee, outputsOf } from './callee.ts'
@@ -13,6 +13,7 @@ import {
   StepFailure,
 } from './failure.ts'
 import { isNotConfigured } from './effect.ts'
+import { whyTooLong } from './loop-limits.ts'
 import { noticeOf, toldResult } from './notice.ts'
 import { overrideNote } from './override.ts'
 import { type LeafStep, Performer } from './perform.ts'
@@ -52,7 +53,11 @@ export class Walker {
   }
 
   async walk(steps: readonly Step[], parent: StepContext): Promise<void> {
-    for (const step of steps) await this.#step(step, contextOf(step, parent))
+    for (const step of steps) {
+      const pause = this.#run.ports.breathe?.()
+      if (pause) await pause
+      await this.#step(step, contextOf(step, parent))
+    }
   }
 
   async #step(step: Step, context: StepContext): Promise<void> {
@@ -79,10 +84,7 @@ export class Walker {
     const { outline, ports, report } = this.#run
     const outcome =
       thrown === undefined ? (this.#direction.result(context.path)?.status ?? 'done') : outcomeOf(thrown)
-    const part = {
-      ...partContext('always', context),
-      scope: context.scope.despiteEnd().with('outcome', outcome),
-    }
+    const part = alwaysContext(context, outcome)
     const direction = this.#direction.always(thrown !== undefined && !(thrown instanceof RescueNeeded))
     const walker = new Walker(this.#run, direction)
     outline.addPart(context.path, 'always', steps, part)
@@ -277,6 +279,8 @@ export class Walker {
       case 'forEach': {
         const items = orStepFailure(() => itemsOf(step, context.scope.values()))
         orStepFailure(() => mostAtOnce(step, context.scope.values()))
+        const tooLong = this.#run.ports.unlimited ? undefined : whyTooLong(step, items, context)
+        if (tooLong !== undefined) throw new StepFailure('refused', tooLong)
         // Iterations that run at the same time do not see each other's variables.
         const scopeOf = () => (step.maxParallel === undefined ? context.scope : context.scope.copy())
         const all = iterations(items, step.as, context, scopeOf)
@@ -288,47 +292,122 @@ export class Walker {
 
   async #goThrough(step: StepWithBody, context: StepContext, bodies: readonly Body[]): Promise<void> {
     this.#direction.entered?.(step, context)
+    const branches = this.#branches(step, context, bodies)
+    if (branches) {
+      const mayLeaveOut = bodies.length > fewBodies && !this.#run.ports.unlimited
+      let reached: ReadonlySet<string> | undefined
+      return branches.fork.run(branches.most, (direction, index, abandoned) => {
+        const body = bodies[index]
+        if (!body) return undefined
+        if (abandoned && mayLeaveOut && !(reached ??= this.#run.memory.reached()).has(body.context.path))
+          return undefined
+        return new Walker(this.#run, direction).#bodyUnlessOver(step, context, body)
+      })
+    }
+    for (const body of this.#inOrder(step, context, bodies)) {
+      const running = this.#bodyUnlessOver(step, context, body)
+      if (running) await running
+    }
+  }
+
+  /** Undefined if the bodies of a step run one after the other. */
+  #branches(step: StepWithBody, { path, scope }: StepContext, { length }: readonly Body[]) {
     const most =
       step.kind === 'parallel'
-        ? bodies.length
+        ? length
         : step.kind === 'forEach'
-          ? mostAtOnce(step, context.scope.values())
+          ? mostAtOnce(step, scope.values())
           : undefined
-    const fork = most === undefined ? undefined : this.#direction.fork?.(context.path, bodies.length)
-    if (most !== undefined && fork)
-      return fork(most, (direction, index) =>
-        new Walker(this.#run, direction).#body(step, context, bodies[index]),
-      )
-    if (step.kind === 'forEach' && step.until) return this.#repeat(step, step.until, context, bodies)
-    for (const body of bodies) {
-      if (context.scope.ended === undefined) await this.#body(step, context, body)
-      else this.#run.outline.mark(body.context.path, { status: 'notNeeded' })
+    const fork = most === undefined ? undefined : this.#direction.fork?.(path, length)
+    return most === undefined || !fork ? undefined : { most, fork }
+  }
+
+  /**
+   * Yields each body when the one before has ended. Rounds end when their condition holds. The last step of the last
+   * round fails if it does not.
+   */
+  *#inOrder(step: StepWithBody, context: StepContext, bodies: readonly Body[]): Generator<Body> {
+    const until = step.kind === 'forEach' ? step.until : undefined
+    for (const [index, body] of bodies.entries()) {
+      const { path, scope } = body.context
+      if (until) {
+        this.#run.outline.addPart(context.path, `round ${index + 1}`, body.steps, body.context)
+        yield body
+        context.scope.addOutputsOf(scope)
+        if (scope.ended !== undefined || isTrue(until, scope.values())) return
+      } else if (context.scope.ended === undefined) yield body
+      else this.#run.outline.mark(path, { status: 'notNeeded' })
     }
   }
 
-  /** Goes through rounds until a condition holds. The last step of the last round fails if it does not. */
-  async #repeat(
-    step: ForEachStep,
-    until: Expression,
-    context: StepContext,
-    rounds: readonly Body[],
-  ): Promise<void> {
-    for (const [index, round] of rounds.entries()) {
-      const { scope } = round.context
-      this.#run.outline.addPart(context.path, `round ${index + 1}`, round.steps, round.context)
-      await this.#body(step, context, round)
-      context.scope.addOutputsOf(scope)
-      if (scope.ended !== undefined || isTrue(until, scope.values())) return
-    }
+  #bodyUnlessOver(step: StepWithBody, context: StepContext, body: Body): Promise<void> | undefined {
+    if (step.kind !== 'forEach' || !this.recall(body.steps, body.context))
+      return this.#body(step, context, body)
+    this.#bodyEnded(step, context, body)
+    return undefined
   }
 
-  async #body({ kind }: StepWithBody, { scope }: StepContext, body: Body | undefined): Promise<void> {
-    if (!body) return
-    const { path, scope: inner } = body.context
-    if (kind === 'forEach') this.#run.outline.mark(path, { status: 'running' })
+  async #body(step: StepWithBody, context: StepContext, body: Body): Promise<void> {
+    if (step.kind === 'forEach') this.#run.outline.mark(body.context.path, { status: 'running' })
     await this.#steps(body)
-    if (kind === 'forEach') this.#run.outline.mark(path, { status: 'done' })
-    if (kind === 'parallel') scope.addOutputsOf(inner)
+    this.#bodyEnded(step, context, body)
+  }
+
+  #bodyEnded({ kind }: StepWithBody, { scope }: StepContext, { context: inner }: Body): void {
+    if (kind === 'forEach') this.#run.outline.mark(inner.path, { status: 'done' })
+    if (kind === 'parallel') scope.addOutputsOf(inner.scope)
+  }
+
+  /**
+   * Does what `walk` would do with an iteration or an undo that has ended without a rescue, and returns true. Otherwise
+   * it does nothing. It creates no promise, because Temporal takes a stack trace for each, and every execution passes
+   * all earlier steps.
+   */
+  recall(steps: readonly Step[], parent: StepContext): boolean {
+    const { ports, memory } = this.#run
+    if (ports.unlimited || memory.hasFailureIn(parent.path)) return false
+    if (!steps.every((step) => this.#isOver(step, contextOf(step, parent)))) return false
+    this.#recallAll(steps, parent)
+    return true
+  }
+
+  #isOver({ always }: Step, context: StepContext): boolean {
+    if (!this.#direction.result(context.path)) return false
+    if (!always || !this.#run.memory.hasBegun(context.path)) return true
+    return always.every((step) => this.#isOver(step, contextOf(step, partContext('always', context))))
+  }
+
+  #recallAll(steps: readonly Step[], parent: StepContext): void {
+    for (const step of steps) {
+      const context = contextOf(step, parent)
+      const known = this.#direction.result(context.path)
+      if (!known) throw new Error(`No result is recorded for ${context.path}.`)
+      if (hasBody(step) && known.status === 'done') this.#recallBodies(step, context, known)
+      else this.#recall(step, context, known)
+      if (!step.always || !this.#run.memory.hasBegun(context.path)) continue
+      const part = alwaysContext(context, known.status)
+      this.#run.outline.addPart(context.path, 'always', step.always, part)
+      new Walker(this.#run, this.#direction.always(false)).#recallAll(step.always, part)
+      this.#run.outline.mark(part.path, { status: 'done' })
+    }
+  }
+
+  #recallBodies(step: StepWithBody, context: StepContext, known: StepResult): void {
+    const summary = summaryOf(step, this.#run.program.actions, context.scope.values())
+    this.#begin(step, context, { summary, startedMs: known.startedMs })
+    const bodies = this.#bodies(step, context)
+    const recall = (walker: Walker, body: Body | undefined): void => {
+      if (!body) return
+      walker.#recallAll(body.steps, body.context)
+      walker.#bodyEnded(step, context, body)
+    }
+    this.#direction.entered?.(step, context)
+    const branches = this.#branches(step, context, bodies)
+    if (branches)
+      branches.fork.recall((direction, index) => recall(new Walker(this.#run, direction), bodies[index]))
+    else for (const body of this.#inOrder(step, context, bodies)) recall(this, body)
+    if (step.kind === 'call') this.#setOutputs(step, context, bodies)
+    this.#finish(step, context, known)
   }
 
   async #steps({ steps, context }: Body): Promise<void> {
@@ -352,6 +431,14 @@ function isTrue(condition: Expression, values: Values): boolean {
     return false
   }
 }
+
+const alwaysContext = (context: StepContext, outcome: Json): StepContext => ({
+  ...partContext('always', context),
+  scope: context.scope.despiteEnd().with('outcome', outcome),
+})
+
+/** In a longer loop, the branches that have not begun are left out after a failure. */
+const fewBodies = 100
 
 function outcomeOf(error: unknown): Json {
   if (error instanceof EndOfRun) return error.end.kind

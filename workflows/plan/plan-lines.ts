@@ -18,6 +18,8 @@ export interface PlanStart {
   readonly model?: ClusterModel
   /** The cluster whose lock a run would hold. */
   readonly locked?: string
+  /** Loops are limited, and a plan that is full leaves out their further items. Missing in older plans. */
+  readonly longLoops?: true | undefined
   /** Set if only the changes are wanted. The planner then goes on after a step that would fail. */
   readonly preflight?: { readonly ended: EndedSteps; readonly needsOutputOf: (step: Step) => boolean }
 }

@@ -22,6 +22,7 @@ export class PlanNotes {
   readonly #unsure = new Set<string>()
   /** Summaries of the steps whose commands depend on the steps before them. */
   readonly #dependent = new Set<string>()
+  #characters = 0
   #model: ClusterModel | undefined
   #lowest: PlannedMembership['lowest'] | undefined
 
@@ -45,7 +46,13 @@ export class PlanNotes {
 
   add(step: PlannedStep): void {
     this.steps.push(step)
+    this.#characters += JSON.stringify(step).length
     this.#report(this.steps)
+  }
+
+  /** A plan is the result of one workflow, whose history and result have limits in Temporal. */
+  get isFull(): boolean {
+    return this.steps.length > 2000 || this.#characters > 2 ** 20
   }
 
   /** Adds a sentence about something that only the run can answer. */

@@ -31,6 +31,7 @@ import { makePlan } from './planner.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import { readHostLocks } from '../run/host-lock.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
+import { pacer } from '../run/pace.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { takeOptions } from '../run/run-options.ts'
 
@@ -57,8 +58,9 @@ export async function quoratePlan(request?: Json): Promise<Plan> {
   })
   try {
     const { plan, loaded } = await planned(request, (title, steps) => {
-      progress.steps = [...steps]
-      setCurrentDetails(planningDetails(title, steps))
+      progress.steps = steps
+      // The details show the first steps, and count the others.
+      if (steps.length < 200 || steps.length % 100 === 0) setCurrentDetails(planningDetails(title, steps))
     })
     progress.plan = plan
     setCurrentDetails(planDetails(plan, loaded.ui && startLines(plan, loaded.ui, workflowInfo().workflowId)))
@@ -111,7 +113,9 @@ async function planned(
     ports: {
       ...planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
       ...(loaded.preflight && refusal === undefined && { preflight }),
+      ...(loaded.longLoops && { breathe: pacer() }),
     },
+    longLoops: loaded.longLoops,
     ...(sight !== undefined && { model: sight.model }),
     ...(cluster !== undefined && { locked: cluster }),
   })

@@ -17,6 +17,7 @@ import {
   conditionOf,
   doubtOf,
   Doubts,
+  markOf,
   type PlanMark,
   predictEach,
   predictExpression,
@@ -28,6 +29,8 @@ import { PlanSteps } from './plan-steps.ts'
 import { planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { hasBody } from '../interpreter/run.ts'
+import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
+import { summaryOf } from '../interpreter/summary.ts'
 import { Scope } from '../interpreter/scope.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
@@ -73,6 +76,12 @@ export class Planner {
   async plan(): Promise<Planned> {
     const { program, given } = this.#start
     const root = rootContext(Scope.of(given), program.quorum)
+    const tooLong = this.#start.longLoops && tooLongAtStart(program.steps, root)
+    if (tooLong) {
+      const { step, path, why } = tooLong
+      const summary = summaryOf(step, program.actions, root.scope.values())
+      return { verdict: { kind: 'refused', step: path, summary, why }, ...this.notes.all() }
+    }
     let verdict: PlanVerdict = { kind: 'ready' }
     try {
       await this.#walk(program.steps, { ...root, doubts: new Doubts(), depth: 0, happens: 'yes' })
@@ -84,7 +93,11 @@ export class Planner {
   }
 
   async #walk(steps: readonly Step[], parent: PlanContext): Promise<void> {
-    for (const step of steps) await this.#step(step, stepIn(parent, step))
+    for (const step of steps) {
+      const pause = this.#start.ports.breathe?.()
+      if (pause) await pause
+      await this.#step(step, stepIn(parent, step))
+    }
   }
 
   async #step(step: Step, at: PlanContext): Promise<void> {
@@ -223,6 +236,9 @@ export class Planner {
             return itemsOf(step, values)
           })
     if (items.kind === 'wrong') return this.#lines.addFailing(step, here, items)
+    const message =
+      this.#start.longLoops && items.kind === 'value' ? whyTooLong(step, items.value, here) : undefined
+    if (message !== undefined) return this.#lines.addFailing(step, here, { kind: 'refused', message })
     const { doubts } = here
     const outer = doubts.get(step.as)
     doubts.set(step.as, doubtOf(items))
@@ -236,13 +252,35 @@ export class Planner {
     } else {
       const said = items.value.length === 0 ? { said: 'the list is empty' } : {}
       this.#lines.add(step, here, { ...certaintyOf(items), ...said, ...this.#lines.undoOf(step, here) })
-      for (const body of iterations(items.value, step.as, here)) {
+      for (const [index, body] of iterations(items.value, step.as, here).entries()) {
+        const left = items.value.length - index
+        if (this.#start.longLoops && this.notes.isFull && left > 1) {
+          await this.#furtherItems(step, here, left)
+          break
+        }
         const iteration = inside(body)
         this.#header('iteration', iteration, body.label, certaintyOf(items))
         await this.#walk(step.steps, inside(iteration))
       }
     }
     doubts.set(step.as, outer)
+  }
+
+  /** Plans the steps of a loop once for all items that the plan has no room for. */
+  async #furtherItems(step: ForEachStep, here: PlanContext, count: number): Promise<void> {
+    const { model } = this.notes
+    const summary = this.#lines.summary(step, here)
+    const doubt = { kind: 'unknown', because: 'the plan has no room for each item' } as const
+    const forget = () => variablesIn(step).forEach((name) => here.doubts.set(name, doubt))
+    const rest: PlanContext = { ...inside(here), path: `${here.path}[…]` }
+    const items = `${count} more ${step.batch ? 'batches' : 'items'}`
+    this.notes.leaveOpen(`The ${items} of “${summary}”: ${doubt.because}.`)
+    this.#header('iteration', rest, items, markOf(doubt))
+    here.doubts.set(step.as, doubt)
+    forget()
+    await this.#walk(step.steps, { ...inside(rest), happens: 'perhaps' })
+    forget()
+    this.notes.maySkip(model, summary)
   }
 
   async #call(step: CallStep, here: PlanContext): Promise<void> {

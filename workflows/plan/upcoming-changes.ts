@@ -13,13 +13,19 @@ import { Planner } from './planner.ts'
 export async function findUpcomingChanges(
   request: PreflightRequest,
   read: PlanPorts['read'],
+  breathe?: PlanPorts['breathe'],
 ): Promise<readonly UpcomingChange[]> {
   const { run, program, startedAt, ended } = request
   const used = namesUsedBy(program)
   const planner = new Planner({
     program,
     given: initialValues(request, run, startedAt),
-    ports: { read, preview: async () => ({ changes: [], complete: false }), report: () => undefined },
+    ports: {
+      read,
+      breathe,
+      preview: async () => ({ changes: [], complete: false }),
+      report: () => undefined,
+    },
     ...(run.cluster !== undefined && { locked: run.cluster }),
     preflight: {
       ended,

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -136,7 +137,8 @@ campaignTest('so does a rollback', async () => {
 })
 
 describe('a run with results that are too large for a new execution', () => {
-  const large = { text: 'é'.repeat(600_000) }
+  // Two of them are too large even when they are packed.
+  const large = { text: randomBytes(1_200_000).toString('base64') }
   afterAll(() => {
     for (const action of ['look', 'do', 'do.more']) world.on(action, () => ({}))
   })
@@ -176,6 +178,40 @@ describe('a run with results that are too large for a new execution', () => {
     expect(stepsOf(handle)).toEqual(['a', 'b', 'a/undo/u'])
   })
 })
+
+test('a large state is packed, without the outputs in loops that nothing reads', async () => {
+  world.offer(
+    program('packs', [
+      forEach('e', 'inputs.list', [
+        uses('unread', 'look'),
+        uses('read', 'look.more'),
+        uses('b', 'do.more', { size: '${{ size(steps.read.text) }}' }),
+      ]),
+    ]),
+    { list: ['x', 'y', 'z'] },
+  )
+  world.on('look', () => ({ text: randomBytes(900_000).toString('base64') }))
+  world.on('look.more', () => ({ text: 'a'.repeat(900_000) }))
+  const handle = await world.start('packs', { memo: { ...everyStep, fullAfterEvents: 1 } })
+  await handle.result()
+  const sizes = world.calls.filter(({ run, step }) => run.id === handle.workflowId && step.endsWith('/b'))
+  expect(sizes.map((call) => call.with['size'])).toEqual([900_000, 900_000, 900_000])
+  for (const action of ['look', 'look.more']) world.on(action, () => ({}))
+})
+
+campaignTest(
+  'a loop that waits for nothing ends its task after 200 steps, and counts all its steps',
+  async () => {
+    const list = Array.from({ length: 500 }, (_, index) => index)
+    world.offer(program('paced', [forEach('e', 'inputs.list', [set('s', { n: '${{ item }}' })])]), { list })
+    const handle = await world.start('paced')
+    const result: RunResult = await handle.result()
+    expect(result.steps.done).toBe(1001)
+    expect((await statusOf(handle)).view.steps[1]).toMatchObject({ summary: '495 more items', folded: 495 })
+    const { events } = await handle.fetchHistory()
+    expect(events?.filter((event) => event.timerFiredEventAttributes)).toHaveLength(2)
+  },
+)
 
 test('a client cannot start a run with a forged state', async () => {
   world.offer(program('honest', [uses('a', 'do.more')]))

@@ -40,9 +40,11 @@ import type {
   RunPhase,
   RunState,
   RunView,
+  StepView,
   Waiting,
 } from '../contract/ports.ts'
 import { memoOf } from './run-memo.ts'
+import { untilAllWait } from './turns.ts'
 import type { Decidable } from '../decisions/updates.ts'
 import { decidersOf, termsOf } from '../decisions/who-may.ts'
 
@@ -61,6 +63,7 @@ export class RunSession implements Decidable {
   #queuedBehind: LockHolder | undefined
   #outcome: string | undefined
   #shownPhase: RunPhase | undefined
+  #detailsAreDue = false
   #asked = 0
   #given: readonly Decision[] = []
   readonly journal: Journal
@@ -72,7 +75,9 @@ export class RunSession implements Decidable {
   /** The number of questions whose notices are not all sent. */
   announcing = 0
   cancelRequested = false
-  state: RunState = nothingYet
+  state = (): RunState => nothingYet
+  /** The steps of the view, never folded. */
+  allSteps = (): readonly StepView[] => []
 
   constructor(info: WorkflowInfo, startedMs: number, journal?: CarriedJournal) {
     this.#info = info
@@ -85,7 +90,7 @@ export class RunSession implements Decidable {
       this.status(),
     )
     answer('program', 'The compiled program of this run.', (): ProgramAnswer => this.#loaded?.program ?? null)
-    answer('state', 'The results so far, from before the last step.', (): StateAnswer => this.state)
+    answer('state', 'The newest results.', (): StateAnswer => newestOf(this.state()))
     answer(
       'evidence',
       'All questions and decisions so far, with the decisions that were refused.',
@@ -240,10 +245,26 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
-  show(view: RunView): void {
+  show(view: RunView, allSteps = () => view.steps): void {
+    const isProgress = view.phase === this.#view.phase && !view.waiting && !this.#view.waiting
     this.#view = view
+    this.allSteps = allSteps
     if (view.waiting) this.#noteAsked(view.waiting)
-    this.#refresh()
+    if (isProgress) this.#writeDetailsSoon()
+    else this.#writeDetails()
+    this.#index()
+    this.#tell()
+  }
+
+  /** Thousands of steps may end in one task, and nobody can read the details before it is over. */
+  #writeDetailsSoon(): void {
+    if (this.#detailsAreDue) return
+    this.#detailsAreDue = true
+    const write = (): void => {
+      this.#detailsAreDue = false
+      this.#writeDetails()
+    }
+    untilAllWait().then(write, write)
   }
 
   ended(phase: RunPhase, outcome: string): void {
@@ -333,6 +354,12 @@ export class RunSession implements Decidable {
   }
 
   #refresh(): void {
+    this.#writeDetails()
+    this.#index()
+    this.#tell()
+  }
+
+  #writeDetails(): void {
     setCurrentDetails(
       checklist({
         title: this.title,
@@ -348,8 +375,6 @@ export class RunSession implements Decidable {
         ...(this.#availability ? { availability: availabilityLines(this.#availability) } : {}),
       }),
     )
-    this.#index()
-    this.#tell()
   }
 
   #tell(): void {
@@ -381,6 +406,19 @@ function answer(name: QueryName, description: string, handler: () => unknown): v
   setHandler(defineQuery<unknown>(name), handler, { description })
 }
 
+/** The answer to a query has the limit of every payload. */
+function newestOf(state: RunState): RunState {
+  const newest = (results: RunState['results']) =>
+    Object.fromEntries(Object.entries(results).slice(-mostResults))
+  const { results, rollback } = state
+  return {
+    ...state,
+    results: newest(results),
+    ...(rollback && { rollback: { ...rollback, undone: newest(rollback.undone) } }),
+  }
+}
+
+const mostResults = 2000
 const longestMessage = 4000
 const longestKeyword = 200
 

@@ -27,6 +27,7 @@ import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { keepEvidence } from './keep-evidence.ts'
 import { type Lock, releaseAll } from './lock.ts'
+import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
@@ -37,6 +38,8 @@ import { overridesSaid } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
 import { besideRecovery } from '../../dsl/inventory/recovery.ts'
 import { nextLines, outputLines } from './output-lines.ts'
+import { pacer } from './pace.ts'
+import { packed, unpacked } from './packed.ts'
 import { RunSession } from './run-session.ts'
 import { TemporalPorts } from './temporal-ports.ts'
 import { Turns } from './turns.ts'
@@ -75,9 +78,9 @@ const { 'quorate.recovery': readRecovery } = proxyActivities<RecoveryActivities>
  * Runs the runbook with the name of the workflow type. `input` holds the inputs of the runbook, as one JSON object.
  * `carried` comes from a former execution of the same run. It is ignored if a client sends it.
  */
-export async function runWorkflow(input?: Json, carried?: Carried): Promise<RunResult> {
+export async function runWorkflow(input?: Json, carried?: Carried | Uint8Array): Promise<RunResult> {
   const info = workflowInfo()
-  const before = info.continuedFromExecutionRunId === undefined ? undefined : carried
+  const before = info.continuedFromExecutionRunId === undefined ? undefined : carried && unpacked(carried)
   const session = new RunSession(info, before?.startedMs ?? Date.now(), before?.journal)
   session.openQueries()
   openUpdates(session)
@@ -108,7 +111,7 @@ async function run(
   const monitor = startMonitor(session, carried.loaded, carried.measured)
   const end = await interpreted({ session, carried, input, monitor, override })
   const measured = monitor && (await monitor.end())
-  if (measured) session.measured(withSteps(measured, session.status().view.steps))
+  if (measured) session.measured(withSteps(measured, session.allSteps()))
   await releaseAll(locks)
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
@@ -220,6 +223,7 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
     heartbeatTimeoutMs,
     ...(loaded.preflight && { preflight }),
     ...(loaded.inTurns && { inTurn: new Turns().after }),
+    ...(loaded.longLoops && { breathe: pacer() }),
     taskTimeoutMs: loaded.taskTimeoutMs,
     canContinueAsNew: (reached) =>
       canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
@@ -228,10 +232,8 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
   return interpret(program, initialValues(loaded, session.identity, startedAt), ports, state, override)
 }
 
-const handedOver = (session: RunSession, carried: Carried): Carried => ({
-  ...carried,
-  journal: session.journal.carried(),
-})
+const handedOver = (session: RunSession, carried: Carried): Carried | Uint8Array =>
+  packed({ ...carried, journal: session.journal.carried() })
 
 /**
  * Continues the run as new, after the probe has ended. Returns instead if people sent an update or a cancel meanwhile,
@@ -244,10 +246,10 @@ async function continueRunAsNew(
   monitor: Monitor | undefined,
 ): Promise<void> {
   const continued = (measured: Availability | undefined) =>
-    makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })(input, {
-      ...handedOver(session, carried),
-      ...(measured ? { measured } : {}),
-    })
+    makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })(
+      input,
+      handedOver(session, { ...carried, ...(measured ? { measured } : {}) }),
+    )
   if (!monitor) return continued(undefined)
   const measured = await monitor.end()
   const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
@@ -261,7 +263,8 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
     ...outputLines(session.recovery ? besideRecovery(end.outputs) : end.outputs),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
-  const { steps, overrides } = session.status().view
+  const { overrides } = session.status().view
+  const steps = session.allSteps()
   const count = (status: StepStatus): number => steps.filter((step) => step.status === status).length
   return {
     outputs: end.outputs,
@@ -293,7 +296,9 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
   const { availability } = session
   return failure(endTypes[end.kind], outcome, {
     step: end.failure.step,
-    ...end.tally,
+    done: fewNames(end.tally.done),
+    unsure: fewNames(end.tally.unsure),
+    undone: fewNames(end.tally.undone),
     ...(availability ? { availability } : {}),
     ...(overrides.length === 0 ? {} : { overrides }),
   })

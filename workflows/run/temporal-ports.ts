@@ -26,6 +26,7 @@ import type {
   RunState,
   RunView,
   NoticeResult,
+  StepView,
   Waiting,
 } from '../contract/ports.ts'
 import type { RunSession } from './run-session.ts'
@@ -39,6 +40,8 @@ export interface TemporalPortsOptions {
   readonly preflight?: Ports['preflight']
   /** Missing in runs that are older than `Turns`. */
   readonly inTurn?: Ports['inTurn']
+  /** Missing in runs that are older than the limits of loops. */
+  readonly breathe?: Ports['breathe']
   /** The time that the workers allow a workflow task, if they have told it. */
   readonly taskTimeoutMs?: number | undefined
   /** True if the state is small enough for a new execution. */
@@ -51,6 +54,8 @@ export interface TemporalPortsOptions {
 export class TemporalPorts implements Ports {
   readonly preflight: Ports['preflight']
   readonly inTurn: Ports['inTurn']
+  readonly breathe: Ports['breathe']
+  readonly unlimited: Ports['unlimited']
   readonly #options: TemporalPortsOptions
   /** Counts the calls of this execution. The run continues as new only after one, or it would do so for ever. */
   #calls = 0
@@ -62,6 +67,11 @@ export class TemporalPorts implements Ports {
     this.#options = options
     this.preflight = options.preflight
     this.inTurn = options.inTurn
+    this.breathe = () => {
+      const pause = options.breathe?.()
+      return pause && this.#inTurn(() => pause)
+    }
+    this.unlimited = options.breathe ? undefined : true
   }
 
   call(call: ActionCall): Promise<Json> {
@@ -164,11 +174,11 @@ export class TemporalPorts implements Ports {
     return this.#calls > 0 && !this.#stays && historyIsLong(this.#options.taskTimeoutMs)
   }
 
-  boundary(state: RunState, before: Boundary, beside = false): Promise<void> {
+  boundary(state: () => RunState, before: Boundary, beside = false): Promise<void> {
     return this.#inTurn(() => this.#boundary(state, before, beside))
   }
 
-  async #boundary(state: RunState, before: Boundary, beside: boolean): Promise<void> {
+  async #boundary(state: () => RunState, before: Boundary, beside: boolean): Promise<void> {
     const { session, continueAsNew } = this.#options
     session.state = state
     if (before === 'ending') return
@@ -176,17 +186,18 @@ export class TemporalPorts implements Ports {
       await this.#whilePaused()
       if (session.cancelRequested && before === 'always') return
       if (session.cancelRequested) throw new RunCancelled()
-      this.#stays ||= this.mustContinueAsNew() && !this.#options.canContinueAsNew(state)
-      if (this.#stays && before === 'step' && !state.rollback && historyIsFull())
+      const reached = this.mustContinueAsNew() ? state() : undefined
+      this.#stays ||= reached !== undefined && !this.#options.canContinueAsNew(reached)
+      if (this.#stays && before === 'step' && historyIsFull() && !state().rollback)
         throw new StepFailure('refused', noRoom)
-      if (beside || !this.mustContinueAsNew()) return
+      if (beside || reached === undefined || this.#stays) return
       await condition(() => allHandlersFinished() && session.settled)
-      if (!session.paused && !session.cancelRequested) await continueAsNew(state)
+      if (!session.paused && !session.cancelRequested) await continueAsNew(reached)
     }
   }
 
-  report(view: RunView): void {
-    this.#options.session.show(view)
+  report(view: RunView, allSteps: () => readonly StepView[]): void {
+    this.#options.session.show(view, allSteps)
   }
 
   async #whilePaused(): Promise<void> {

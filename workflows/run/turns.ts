@@ -38,7 +38,7 @@ export class Turns {
  * The SDK checks a condition when it is made, and next when all other code of the workflow waits.
  * Source: Temporal's TypeScript SDK 1.24, `condition` and `tryUnblockConditionsAndMicrotasks`.
  */
-function untilAllWait(): Promise<void> {
+export function untilAllWait(): Promise<void> {
   let isMade = false
   const waited = condition(() => isMade)
   isMade = true

@@ -28,6 +28,32 @@ export function isTouchedBy(earlier: readonly UpcomingChange[], change: Upcoming
   return earlier.some((one) => changedHosts(one).some((host) => hosts.includes(host)))
 }
 
+/**
+ * Returns a function that gives the changes before the one at an index, as far as the functions above can tell them
+ * apart: the first of each action on any host, on no certain host, and on each host of that change. Pure.
+ */
+export function earlierChanges(
+  changes: readonly UpcomingChange[],
+): (index: number) => readonly UpcomingChange[] {
+  const [anyHost, noHost] = [Symbol('any'), Symbol('none')]
+  const firsts = new Map<string | symbol, Map<string | undefined, number>>()
+  for (const [index, change] of changes.entries()) {
+    const hosts = changedHosts(change)
+    for (const host of [anyHost, ...(hosts.length === 0 ? [noHost] : hosts)]) {
+      const byAction = firsts.get(host) ?? new Map<string | undefined, number>()
+      if (!byAction.has(change.action)) firsts.set(host, byAction.set(change.action, index))
+    }
+  }
+  return (index) => {
+    const change = changes[index]
+    const hosts = change ? hostFields.flatMap((field) => hostsIn(change, [field])) : []
+    const found = [anyHost, noHost, ...hosts].flatMap((host) => [...(firsts.get(host)?.values() ?? [])])
+    return [...new Set(found)].flatMap((first) => (first < index ? (changes[first] ?? []) : []))
+  }
+}
+
+const hostFields = ['host', 'hosts', 'to', 'from']
+
 /** An empty list stands for no certain host. */
 const mayOverlap = (left: readonly string[], right: readonly string[]): boolean =>
   left.length === 0 || right.length === 0 || left.some((host) => right.includes(host))
@@ -35,7 +61,7 @@ const mayOverlap = (left: readonly string[], right: readonly string[]): boolean 
 const changedHosts = (change: UpcomingChange): readonly string[] => hostsIn(change, ['host', 'hosts', 'to'])
 
 function hostsIn({ with: known, unknown }: UpcomingChange, fields: readonly string[]): readonly string[] {
-  const naming = fields.filter((field) => ['host', 'hosts', 'to', 'from'].includes(field))
+  const naming = fields.filter((field) => hostFields.includes(field))
   if (naming.some((field) => unknown.includes(field))) return []
   return naming
     .flatMap((field) => [known[field]].flat())

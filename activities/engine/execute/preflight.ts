@@ -8,7 +8,7 @@ import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { classifyError } from './execute.ts'
-import { checkableNow, isTouchedBy } from './preflight-order.ts'
+import { checkableNow, earlierChanges, isTouchedBy } from './preflight-order.ts'
 import { createReadingContext } from './reading-context.ts'
 
 export interface Preflight {
@@ -32,10 +32,11 @@ export async function findUnmetPreconditions(
   const answers = new Map<string, Promise<Answer>>()
   const unmet: (UnmetPrecondition | undefined)[] = []
   const waiting = [...changes.entries()].filter(([, { optional }]) => preflight.optionalToo || !optional)
+  const earlier = earlierChanges(changes)
+  const left = waiting.values()
   const work = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const [index, change] = next
-      const answer = await checkChange(change, changes.slice(0, index), answers, preflight)
+    for (const [index, change] of left) {
+      const answer = await checkChange(change, earlier(index), answers, preflight)
       const { step, summary, optional } = change
       if (answer.is !== 'yes') unmet[index] = { step, summary, optional, why: answer.why }
     }

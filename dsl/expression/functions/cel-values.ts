@@ -1,3 +1,4 @@
+import { cached } from '../../util/cached.ts'
 import { isJsonList, isRecord, type Json } from '../../util/json.ts'
 import { entriesOf, grouped, limits } from './work.ts'
 
@@ -44,11 +45,26 @@ export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0):
   if (typeof value === 'number') return Number.isSafeInteger(value) && !tree.isDouble ? BigInt(value) : value
   if (value === null || typeof value !== 'object') return value
   if (depth > limits.depth) throw new Error(`a value that it reads is nested more than ${limits.depth} deep`)
+  const known = largeValues(tree).get(value)
+  if (known !== undefined && known.depth === depth && known.parts <= budget.values) {
+    budget.values -= known.parts
+    return known.converted
+  }
+  const before = budget.values
   const inner = (item: Json, key: string) => toCel(item, childTree(tree, key), budget, depth + 1)
   // `value.map` would return an array of the realm that the value comes from, which cel-js does not recognise.
-  if (isJsonList(value)) return Array.from(value, (item) => inner(item, '*'))
-  return new Map(Object.entries(value).map(([key, item]) => [key, inner(item, key)]))
+  const converted = isJsonList(value)
+    ? Array.from(value, (item) => inner(item, '*'))
+    : new Map(Object.entries(value).map(([key, item]) => [key, inner(item, key)]))
+  const parts = before - budget.values
+  if (parts > 100) largeValues(tree).set(value, { converted, parts, depth })
+  return converted
 }
+
+/** Each item of a loop may read the same large value, which is converted once. Values never change. */
+const largeValues = cached(
+  (_tree: DoubleTree) => new WeakMap<object, { converted: CelValue; parts: number; depth: number }>(),
+)
 
 /**
  * Throws for values that JSON cannot represent: infinity, integers beyond 2^53, timestamps and bytes. Throws for

@@ -1,0 +1,28 @@
+/** The methods that go through a whole collection. Spreading and `for … of` call its iterator. */
+const passes: readonly (readonly [prototype: object, names: readonly PropertyKey[]])[] = [
+  [
+    Array.prototype,
+    ['map', 'flatMap', 'filter', 'find', 'some', 'slice', 'forEach', 'toSorted', Symbol.iterator],
+  ],
+  [Map.prototype, ['keys', 'values', 'entries', Symbol.iterator]],
+  [Set.prototype, ['values', Symbol.iterator]],
+]
+
+/** Counts the elements of all collections that `work` goes through. Unlike a time, the count is the same on a busy machine. */
+export async function countWork(work: () => Promise<unknown>): Promise<number> {
+  let count = 0
+  const originals = passes.flatMap(([prototype, names]) =>
+    names.map((name) => ({ prototype, name, original: Reflect.get(prototype, name) })),
+  )
+  for (const { prototype, name, original } of originals)
+    Reflect.set(prototype, name, function (this: { length?: number; size?: number }, ...args: unknown[]) {
+      count += this.length ?? this.size ?? 0
+      return Reflect.apply(original, this, args)
+    })
+  try {
+    await work()
+    return count
+  } finally {
+    for (const { prototype, name, original } of originals) Reflect.set(prototype, name, original)
+  }
+}

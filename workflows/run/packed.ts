@@ -1,0 +1,72 @@
+import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
+import { readsBy } from '../../dsl/expression/expression.ts'
+import { everyStep } from '../../dsl/program/every-step.ts'
+import type { Expression, Program } from '../../dsl/program/program.ts'
+import { isRecord } from '../../dsl/util/json.ts'
+import type { RunState } from '../contract/ports.ts'
+import type { LoadedRun } from '../contract/run-api.ts'
+import { isNotConfigured } from '../interpreter/effect.ts'
+
+/**
+ * The server warns of a payload above this size (`limit.blobSize.warn` in
+ * https://github.com/temporalio/temporal/blob/main/common/dynamicconfig/constants.go).
+ */
+const mostPlain = 512 * 2 ** 10
+
+/** The data for the next execution: as it is if it is small, or else compressed and without what nothing reads. */
+export function packed<Data extends { readonly loaded: LoadedRun; readonly state: RunState }>(
+  data: Data,
+): Data | Uint8Array {
+  if (!data.loaded.longLoops || JSON.stringify(data).length <= mostPlain) return data
+  const state = withoutUnreadOutputs(data.state, data.loaded.program)
+  return deflateSync(strToU8(JSON.stringify({ ...data, state })), { level: 1 })
+}
+
+export function unpacked<Data extends object>(data: Data | Uint8Array): Data {
+  return data instanceof Uint8Array ? JSON.parse(strFromU8(inflateSync(data))) : data
+}
+
+/** Drops the outputs of actions in loops that no expression reads. The record has them. */
+export function withoutUnreadOutputs(state: RunState, program: Program): RunState {
+  const unread = unreadIds(program)
+  const slim = (results: RunState['results']): RunState['results'] =>
+    Object.fromEntries(
+      Object.entries(results).map((entry) => {
+        const [path, result] = entry
+        if (result.output === undefined || !path.includes('[') || isNotConfigured(result.output)) return entry
+        const { output: _output, ...rest } = result
+        return unread.has(lastOf(path)) ? [path, rest] : entry
+      }),
+    )
+  const { results, rollback } = state
+  return {
+    ...state,
+    results: slim(results),
+    ...(rollback && { rollback: { ...rollback, undone: slim(rollback.undone) } }),
+  }
+}
+
+const lastOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** An id may stand in several called runbooks. It is unread only if that holds for all of them. */
+function unreadIds(program: Program): ReadonlySet<string> {
+  const reads = new Set(expressionsIn(program).flatMap(readsBy))
+  if (reads.has('steps.*')) return new Set()
+  const steps = everyStep(program.steps)
+  const others = new Set(
+    steps.filter(({ kind }) => kind !== 'uses' && kind !== 'gate').map(({ key }) => lastOf(key)),
+  )
+  return new Set(
+    steps.flatMap(({ id }) => (id === undefined || others.has(id) || reads.has(`steps.${id}`) ? [] : id)),
+  )
+}
+
+/** Searches by shape, so that it cannot miss the expressions of a kind of step. Literals are the user's data. */
+function expressionsIn(part: unknown): readonly Expression[] {
+  if (Array.isArray(part)) return part.flatMap(expressionsIn)
+  if (!isRecord(part) || part['kind'] === 'literal') return []
+  return isExpression(part) ? [part] : Object.values(part).flatMap(expressionsIn)
+}
+
+const isExpression = (part: object): part is Expression =>
+  'source' in part && typeof part.source === 'string' && 'roots' in part
