@@ -2,6 +2,7 @@ import { poll } from '../dsl/expression/poll.ts'
 import { isSamePerson } from '../dsl/policy/person.ts'
 import { reminderPauseMs } from '../dsl/policy/reminders.ts'
 import { checkAnswer } from '../dsl/program/answer.ts'
+import { isReturns, schemaOfReturns, withOptionalFields } from '../dsl/program/returned.ts'
 import type { Json } from '../dsl/program/program.ts'
 import { expired, together } from '../workflows/interpreter/approval.ts'
 import { RunCancelled, StepFailure } from '../workflows/interpreter/failure.ts'
@@ -174,7 +175,10 @@ export class ScriptedPorts implements Ports {
       throw new TooManyCalls(`it asked for more than ${MOST_ANSWERS} answers`)
     const answer = this.#answers.next(call.action, call.step)
     if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message)
-    return this.#complete(call.action, answer.fields)
+    const output = this.#complete(call.action, answer.fields)
+    const { returns = 'text' } = call.with
+    const returned = isReturns(returns) && typeof returns !== 'string' ? schemaOfReturns(returns) : ''
+    return typeof returned === 'string' ? output : withOptionalFields(output, { properties: { returned } })
   }
 
   #complete(action: string, given: Readonly<Record<string, Json>>): Json {

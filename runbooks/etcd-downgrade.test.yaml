@@ -70,8 +70,7 @@ tests:
   - name: and its member then stops without a handover
     given:
       etcd.inspect: [{ members: [{}] }, { members: [{ version: 3.5.35 }] }]
-      etcd.downgrade.check:
-        { order: [{ name: etcd-1, host: host-1, id: '1111111111111111', version: 3.6.16 }] }
+      etcd.downgrade.check: { order: [{ name: etcd-1, host: host-1, id: '1111111111111111', version: 3.6.16 }] }
     decide: [approve]
     expect: { includes: [service.stop: { host: host-1, alone: true }], never: [etcd.leader.move] }
 
@@ -106,8 +105,7 @@ tests:
   - name: a member with different data holds up the next one
     given:
       etcd.inspect: [{}, { members: [{ version: 3.5.35 }, { version: 3.5.35, hash: deadbeef }] }]
-    expect:
-      { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
+    expect: { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
 
   - name: the run is not done while etcd reports a downgrade
     given:

@@ -79,8 +79,7 @@ tests:
 
   - name: a failed trial takes the certificates back, and no member stops
     given: { etcd.settings.try: { fails: The key does not match. } }
-    expect:
-      { end: rolledBack, includes: [etcd.certificates.restore: { host: host-1 }], never: [service.stop] }
+    expect: { end: rolledBack, includes: [etcd.certificates.restore: { host: host-1 }], never: [service.stop] }
 
   - name: no member stops while another is down
     given: { etcd.inspect: [{}, { members: [{}, {}, { reachable: false }] }] }

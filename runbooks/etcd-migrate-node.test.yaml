@@ -32,8 +32,7 @@ tests:
         - inventory.move: { member: etcd-2, host: host-4 }
         - haproxy.backends
       never: [etcd.leader.move, etcd.binary.match]
-      outputs:
-        { from: host-2, to: host-4, setAside: /var/lib/etcd.old, backup: /backups/b1, bytesCopied: 200 }
+      outputs: { from: host-2, to: host-4, setAside: /var/lib/etcd.old, backup: /backups/b1, bytesCopied: 200 }
 
   - name: a member that has become the leader during the copy hands over before it stops
     given:

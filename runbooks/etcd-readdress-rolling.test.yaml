@@ -109,16 +109,12 @@ tests:
   - name: an unhealthy member ends the run before anything changes
     given:
       etcd.inspect:
-        {
-          members:
-            [{ name: etcd-1 }, { name: etcd-2 }, { name: etcd-3, healthy: false, why: etcd-3 is down }],
-        }
+        { members: [{ name: etcd-1 }, { name: etcd-2 }, { name: etcd-3, healthy: false, why: etcd-3 is down }] }
     expect: { end: failed, message: etcd-3 is down, changes: [] }
 
   - name: a rollback gives a member its former address back
     given:
-      members[host-2]/reached:
-        { members: [{ name: etcd-1 }, { name: etcd-2, healthy: false }, { name: etcd-3 }] }
+      members[host-2]/reached: { members: [{ name: etcd-1 }, { name: etcd-2, healthy: false }, { name: etcd-3 }] }
     decide: [rollback: reached]
     expect:
       end: rolledBack

@@ -54,11 +54,7 @@ tests:
     given:
       etcd.inspect:
         members:
-          [
-            { name: etcd-1 },
-            { name: etcd-2 },
-            { name: etcd-3, healthy: false, why: etcd-3 lags 5000 entries behind },
-          ]
+          [{ name: etcd-1 }, { name: etcd-2 }, { name: etcd-3, healthy: false, why: etcd-3 lags 5000 entries behind }]
     expect:
       end: failed
       message: /Fix the problems of .* first.*etcd-3 lags 5000 entries/

@@ -116,8 +116,7 @@ tests:
 
   - name: a member with different data holds up the next one
     given: { etcd.inspect: [{}, { agree: false, members: [{}, { version: 3.7.3 }, {}] }] }
-    expect:
-      { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
+    expect: { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
 
   - name: the rollback is withdrawn if the version of the cluster has risen
     given: { service.start: { unknown: The connection broke. } }

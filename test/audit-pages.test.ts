@@ -15,7 +15,7 @@ import { seal } from '../audit/verify/seal.ts'
 import { openSealKey } from '../audit/verify/seal-key.ts'
 import { type Served, serveSite } from '../audit/site/serve.ts'
 import { openSqliteStore } from '../audit/record/sqlite.ts'
-import { browserPath, launchBrowser, newWindow, shot } from './support/browser.ts'
+import { browserPath, launchBrowser, shot } from './support/browser.ts'
 import { sampled } from './support/breadth.ts'
 
 /** The pages of the record in Chromium: with the keyboard, in both colour schemes, on paper, and with hostile output. */
@@ -57,7 +57,7 @@ withBrowser('the record in a browser', () => {
   afterEach(() => context?.close())
 
   async function open(options: Parameters<Browser['newContext']>[0] = {}): Promise<Watched> {
-    context = await newWindow(browser, { viewport: { width: 1280, height: 900 }, ...options })
+    context = await browser.newContext({ viewport: { width: 1280, height: 900 }, ...options })
     const page = await context.newPage()
     const messages: string[] = []
     const requests: string[] = []

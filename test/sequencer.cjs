@@ -4,7 +4,6 @@ const { default: Sequencer } = require('@jest/test-sequencer')
 const longest = [
   'test/chat/',
   'test/hosts/',
-  'test/process/ui.',
   'test/odd/sample.',
   'test/process/report.',
   'test/process/cuts.',
@@ -13,8 +12,11 @@ const longest = [
   'test/process/decisions.',
   'test/process/guards.',
   'test/process/rollback.',
-  'test/process/clients.',
   'test/process/probe.',
+  // Tests with a browser come long after those with a hosts lab. Chromium fails its requests with ERR_NETWORK_CHANGED
+  // whenever the machine gets or loses an address, as it does for every such lab.
+  'test/process/ui.',
+  'test/process/clients.',
   'test/',
   'activities/etcd/guard/member-change.',
   'activities/host/copy/',

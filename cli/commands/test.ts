@@ -1,3 +1,5 @@
+import type { CompleteOutput } from '../../runbook-tests/scripted-ports.ts'
+import { loadActionSpecs } from '../action-specs.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { plainLine, styled } from '../view/terminal.ts'
 import type { TestResult } from '../../runbook-tests/run-tests.ts'
@@ -28,14 +30,15 @@ Exit code 1 means that a test failed, 2 that a file is invalid.`,
     const { catalogue } = await import('../../activities/catalogue.ts')
     const roots = positionals.length === 0 ? ['.'] : positionals
     const paths = testFilesOf(roots)
-    const files = await loadTests(paths, catalogue, filesCompiler(withActionsBelow(roots, environment)))
+    const withActions = withActionsBelow(roots, environment)
+    const files = await loadTests(paths, catalogue, filesCompiler(withActions))
     const { warningsText } = await import('../files/warnings.ts')
     for (const warning of new Set(files.flatMap(({ warnings, texts }) => warningsText(warnings, texts))))
       terminal.err(warning)
     const json = flags.on('json')
     const results: Tested[] = []
     for (const file of files) {
-      const tested = await runTests(file, flags.text('test'))
+      const tested = await runTests(file, flags.text('test'), withActions)
       results.push(...tested)
       if (!json) show(invocation, file, tested)
     }
@@ -51,20 +54,27 @@ Exit code 1 means that a test failed, 2 that a file is invalid.`,
 
 const passed = ({ misses }: Tested): boolean => misses.length === 0
 
-async function runTests({ file, loaded }: LoadedTests, only: string | undefined): Promise<readonly Tested[]> {
+async function runTests(
+  { file, loaded }: LoadedTests,
+  only: string | undefined,
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly Tested[]> {
   if ('problems' in loaded) return []
   const { runTest } = await import('../../runbook-tests/run-tests.ts')
   const { catalogue } = await import('../../activities/catalogue.ts')
+  const { withOptionalFields } = await import('../../dsl/program/returned.ts')
+  const specs = await loadActionSpecs(environment)
+  const complete: CompleteOutput = (name, given) => {
+    const builtIn = catalogue.get(name)
+    return builtIn
+      ? (builtIn.complete?.(given) ?? given)
+      : withOptionalFields(given, specs.get(name)?.output ?? {})
+  }
   const { tests, program } = loaded
   const results: Tested[] = []
   for (const one of tests.tests.filter(({ name }) => only === undefined || name.includes(only))) {
     const startedMs = performance.now()
-    const result = await runTest(
-      tests,
-      one,
-      program,
-      (action, given) => catalogue.get(action)?.complete?.(given) ?? given,
-    )
+    const result = await runTest(tests, one, program, complete)
     results.push({ ...result, file, tookMs: Math.round(performance.now() - startedMs) })
   }
   return results

@@ -28,7 +28,7 @@ const expected = {
 /** A `switch` becomes a group with a group for each case, which has an `if`. */
 export function switchBody(context: CompileContext): StepBody {
   const { compiler, scope, node, key, compileInner } = context
-  const block = withGiven(context.compiler, node, context.block)
+  const block = withGiven(compiler, node, { ...context.block, onFailure: ownFields(context).onFailure })
   const typed = compileExpression(context, childOf(node, 'switch') ?? node, expected)
   const cases = entriesOf(childOf(node, 'cases'))
   const otherwise = entryOf(node, 'else')

@@ -12,6 +12,7 @@ import {
   type TypeScope,
   type ScopeContext,
 } from './compiler.ts'
+import { warnOfHas } from './no-effect.ts'
 import type { Expression } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
 import type { Range } from '../yaml/source.ts'
@@ -87,6 +88,7 @@ export function compileSource(
     complain(compiler, place, { code: 'EXPRESSION_TYPE', message, hint: conversionOf(type) })
     return undefined
   }
+  warnOfHas({ compiler, scope }, source, place)
   const at = originOf(compiler, place.start)
   return { expression: { source, at, roots, ...(doubles.length === 0 ? {} : { doubles }) }, type }
 }
@@ -162,7 +164,7 @@ function explainFor({ ids }: Compiler, scope: TypeScope): Explain {
   return (owner, name) => {
     if (owner?.kind !== 'object' || (owner.name !== 'steps' && owner.name !== 'vars')) return undefined
     const absent = scope.absent[`${owner.name}.${name}`]
-    if (absent !== undefined) return { code: 'MAY_BE_ABSENT', message: absent }
+    if (absent !== undefined) return { code: 'MAY_BE_ABSENT', message: absent, hint: keepInVariable }
     if (owner.name !== 'steps' || !ids.has(name)) return undefined
     const message = `The outputs of step "${name}" cannot be read here.`
     const hint =
@@ -170,3 +172,5 @@ function explainFor({ ids }: Compiler, scope: TypeScope): Explain {
     return { code: 'UNKNOWN_NAME', message, hint }
   }
 }
+
+const keepInVariable = 'Read it where the step surely ran, or "set" a variable before it and again beside it.'

@@ -74,7 +74,12 @@ function compileAtOnce(context: CompileContext, { batch }: StepSource['forEach']
 export function repeatBody(context: CompileContext, source: StepSource['repeat']): StepBody {
   const { compiler, scope, node, key } = context
   const { repeat: most, as } = source
-  const inner = compileRound(context, as, { kind: 'int' }, { ...context.block, prefix: `${key}/` })
+  const inner = compileRound(
+    context,
+    as,
+    { kind: 'int' },
+    { ...context.block, prefix: `${key}/`, onFailure: ownFields(context).onFailure },
+  )
   const after = { scope: { ...inner.scope, locals: scope.locals }, changes: inner.changes }
   const untilNode = childOf(node, 'until')
   const afterRound = { ...context, compiler, scope: inner.scope }

@@ -11,6 +11,7 @@ import { forEachBody, repeatBody } from './compile-loop.ts'
 import { assertBody, groupBody, setBody } from './compile-plain.ts'
 import { compileDuration, waitBody } from './compile-wait.ts'
 import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
+import { warnOfOnFailure } from './no-effect.ts'
 import { parseDuration } from '../util/duration.ts'
 import type { Step } from '../program/program.ts'
 import type { StepKind, StepSource } from './runbook-schema.ts'
@@ -98,6 +99,7 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
   const changes = body.changes || rescueChanges
   const undo = compileUndo(context, { ...body, changes })
   checkNoReturn(context)
+  warnOfOnFailure(context, node, read.kind)
   const isSingle = ['uses', 'call', 'manual'].includes(read.kind)
   if (block.inChecks && isSingle && body.changes && context.compiler.problems.length === 0)
     complainOfChange(context)

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { catalogue } from '../../activities/catalogue.ts'
 import { everyStep } from '../program/every-step.ts'
+import { schemaOfReturns, withOptionalFields } from '../program/returned.ts'
 import { render } from '../expression/expression.ts'
 import { mapValues } from '../util/json.ts'
 import { printProblems } from '../yaml/print.ts'
@@ -81,6 +82,26 @@ test('the steps of a part keep their own keys where these are free', () => {
   expect(keys('[{ id: all, steps: [{ id: look, CALL }] }]')).toEqual(['all/stop', 'all/look'])
   expect(keys('[{ CALL }, { id: stop, wait: 1s }]')).toEqual(['call-1/stop', 'look'])
   expect(keys('[{ CALL, always: [{ wait: 1s }] }]')).toEqual(['call-1/stop', 'call-1/look'])
+})
+
+test.each([
+  [`steps: [{ forEach: '[1]', onFailure: continue, steps: [{ wait: 1s }] }]`, /not for the steps inside/],
+  [
+    `steps:
+  - { id: a, uses: host.run.read, with: { host: h, run: [a], returns: { json: { age?: integer } } } }
+  - { if: has(steps.a.returned.age), wait: 1s }`,
+    /true even if the value is null/,
+  ],
+])('what has not the effect that it seems to have gets a warning', (rest, message) => {
+  expect(compile(rest)).toMatchObject({ ok: true, warnings: [{ message: expect.stringMatching(message) }] })
+})
+
+test('in a test, as in a run, an optional field that is left out is null', () => {
+  const schema = schemaOfReturns({ json: { name: 'string', 'age?': 'integer', pods: [{ 'ip?': 'string' }] } })
+  expect(withOptionalFields({ pods: [{}, { ip: 'a' }] }, Object(schema))).toEqual({
+    age: null,
+    pods: [{ ip: null }, { ip: 'a' }],
+  })
 })
 
 const wait = '[{ wait: 1s }]'

@@ -67,7 +67,10 @@ function visitStep(walk: Walk, step: Step, outer: Here): void {
   else {
     visitFields(walk, evaluatedFirst(step), here)
     visitFields(walk, { ...others, steps: undefined }, maybe)
-    if ('steps' in step) visitSteps(walk, step.steps, step.kind === 'forEach' ? insideLoop(step, here) : here)
+    // `onFailure` and `skippable` are not for the steps inside.
+    const inner = { ...outer, sure: outer.sure && rescue === undefined && condition === undefined }
+    if ('steps' in step)
+      visitSteps(walk, step.steps, step.kind === 'forEach' ? insideLoop(step, inner) : inner)
   }
   for (const steps of [undo, rescue, always]) visitSteps(walk, steps, maybe)
 }

@@ -65,6 +65,19 @@ export function conformed(value: Json | undefined, schema: JsonSchema, path = ''
   throw new WrongResult(`${path === '' ? 'it' : path} ${found}, but must be ${withArticle(String(type))}`)
 }
 
+/** Adds null for the optional fields that a test leaves out, as `conformed` does in a run. */
+export function withOptionalFields(value: Json, schema: JsonSchema): Json {
+  const { anyOf, items, properties } = schema
+  if (Array.isArray(anyOf)) return withOptionalFields(value, recordOf(anyOf[0]))
+  if (isJsonList(value)) return value.map((item) => withOptionalFields(item, recordOf(items)))
+  if (!isJsonMap(value)) return value
+  const fields = Object.entries(recordOf(properties)).flatMap(([name, field]) => {
+    const given = value[name] ?? ('anyOf' in recordOf(field) ? null : undefined)
+    return given === undefined ? [] : [[name, withOptionalFields(given, recordOf(field))]]
+  })
+  return { ...value, ...Object.fromEntries(fields) }
+}
+
 /** A result does not have its declared type. */
 export class WrongResult extends Error {}
 

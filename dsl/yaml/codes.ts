@@ -28,10 +28,12 @@ export const codes = {
     'The key does not exist here. It is often misspelt. Unknown keys are errors, because a misspelt `timeout` would otherwise be ignored.',
   WRONG_TYPE: 'The value has the wrong type for this key.',
   WRONG_VALUE: 'The value has the right type, but is not allowed here.',
+  NO_EFFECT:
+    'Warning: this does not do what it seems to. `onFailure` on a group or loop is not for the steps in it, and `has` is true for a field that is null.',
   NO_UNIT:
     'Warning: a duration is written as a plain number, which counts as milliseconds. Add the unit: 10s or 10ms. Plain numbers are meant for programs that send JSON.',
   STEP_KIND:
-    'A step has exactly one of `uses`, `gate`, `assert`, `approve`, `call`, `forEach`, `manual`, `notify`, `parallel`, `set`, `steps` or `wait`. Only `forEach` has `steps` as well.',
+    'A step has exactly one of `uses`, `gate`, `assert`, `approve`, `ask`, `call`, `end`, `forEach`, `manual`, `notify`, `parallel`, `phase`, `repeat`, `set`, `steps`, `switch` or `wait`. Only `forEach` and `repeat` have `steps` as well.',
   STEP_KEY: 'The key exists, but is not allowed on this kind of step or in this place.',
   DUPLICATE_ID:
     'Step ids must be unique in the whole runbook, including `undo` steps, because `steps.ID` must refer to one step.',

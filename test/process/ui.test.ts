@@ -6,7 +6,7 @@ import type { Browser, Page } from 'playwright-core'
 import { runPage } from '../../dsl/pages/run-page.ts'
 import { runWithId, startRun, startWorld, until, whoIsWhere, type World } from '../support/world.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
-import { browserPath, launchBrowser, newWindow, shot } from '../support/browser.ts'
+import { browserPath, launchBrowser, shot } from '../support/browser.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 
 /** A person has only a browser, and begins at the list of workflows. The test asks the server only when to look. */
@@ -28,7 +28,7 @@ withBrowser('the Temporal UI as the only client', () => {
     }
     world = await startWorld({ settings })
     browser = await launchBrowser()
-    page = await (await newWindow(browser, { viewport: { width: 1400, height: 1100 } })).newPage()
+    page = await browser.newPage({ viewport: { width: 1400, height: 1100 } })
     page.context().setDefaultTimeout(60_000)
   }, 120_000)
   afterAll(async () => {

@@ -1,12 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import {
-  type Browser,
-  type BrowserContext,
-  type BrowserContextOptions,
-  chromium,
-  type Page,
-} from 'playwright-core'
+import { type Browser, chromium, type Page } from 'playwright-core'
 
 /** The directory of the screenshots. */
 const artefacts = resolve(__dirname, '../..', 'test-artefacts')
@@ -29,23 +23,6 @@ export const launchBrowser = (): Promise<Browser> =>
     ],
   })
 
-/**
- * Opens a window whose requests to this machine go through Node. Chromium fails its own requests with
- * ERR_NETWORK_CHANGED whenever the machine gets or loses an address, as it does for every hosts lab of another test.
- */
-export async function newWindow(browser: Browser, options: BrowserContextOptions): Promise<BrowserContext> {
-  const context = await browser.newContext(options)
-  await context.route(/^http:\/\/(127\.0\.0\.1|localhost)[:/]/, (route) =>
-    route
-      .fetch({ timeout: 0, maxRedirects: 0 })
-      .then((response) => route.fulfill({ response }))
-      .catch(() => route.abort())
-      // The window has been closed meanwhile.
-      .catch(() => undefined),
-  )
-  return context
-}
-
 export async function shot(page: Page, name: string): Promise<void> {
   mkdirSync(artefacts, { recursive: true })
   await page.screenshot({ path: join(artefacts, name) })
@@ -55,7 +32,7 @@ export async function shot(page: Page, name: string): Promise<void> {
 export async function inPage<Result>(work: (page: Page) => Promise<Result>): Promise<Result> {
   const browser = await launchBrowser()
   try {
-    const page = await (await newWindow(browser, { viewport: { width: 1400, height: 1200 } })).newPage()
+    const page = await browser.newPage({ viewport: { width: 1400, height: 1200 } })
     const problems: string[] = []
     page.on('pageerror', (error) => problems.push(String(error)))
     page.on('requestfailed', (request) => problems.push(`${request.failure()?.errorText} ${request.url()}`))

@@ -1,0 +1,35 @@
+import { variablesOf, type ScopeContext } from './compiler.ts'
+import type { StepKind } from './runbook-schema.ts'
+import type { Type } from '../expression/types.ts'
+import { own } from '../util/json.ts'
+import { problemAt, type Range } from '../yaml/source.ts'
+import { entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+
+/** Warns of what is valid, but does not do what its author expects. */
+
+function warn({ compiler }: ScopeContext, range: Range, message: string, hint: string): void {
+  compiler.shared.warnings.push(problemAt(compiler.source, range, { code: 'NO_EFFECT', message, hint }))
+}
+
+export function warnOfOnFailure(context: ScopeContext, node: YamlNode, kind: StepKind): void {
+  const entry = entryOf(node, 'onFailure')
+  if (entry === undefined || stringIn(node, 'onFailure') === 'pause') return
+  // The steps of a `rescue` take it.
+  if (!['steps', 'forEach', 'parallel'].includes(kind) || entryOf(node, 'rescue') !== undefined) return
+  const message = 'This "onFailure" is not for the steps inside, only for an error in its own "if" or list.'
+  warn(context, entry.keyRange, message, 'Put it on those steps or on their phase, or use "rescue".')
+}
+
+export function warnOfHas(context: ScopeContext, source: string, range: Range): void {
+  for (const [, path = ''] of source.matchAll(/\bhas\(\s*([\w.]+)\s*\)/g)) {
+    const [root = '', ...fields] = path.split('.')
+    const type = fields.reduce(fieldOf, own(variablesOf(context.scope), root))
+    if (type?.kind === 'nullable')
+      warn(context, range, `has(${path}) is true even if the value is null.`, `Write ${path} != null.`)
+  }
+}
+
+function fieldOf(owner: Type | undefined, name: string): Type | undefined {
+  const type = owner?.kind === 'nullable' ? owner.of : owner
+  return type?.kind === 'object' ? own(type.fields, name) : undefined
+}
