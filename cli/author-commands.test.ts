@@ -166,7 +166,7 @@ describe('the reference', () => {
 })
 
 test.each([
-  ['a directory without tests', ['test', '.'], /There are no tests in \./],
+  ['a directory without tests', ['test', join(root, 'docs', 'images')], /There are no tests in .*images/],
   ['a file that is not there', ['test', 'nope.yaml'], /There is no file or directory nope\.yaml/],
   [
     'a runbook without tests',

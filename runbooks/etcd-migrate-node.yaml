@@ -25,7 +25,8 @@ checks:
   - id: before
     call: etcd.can-spare
     with: { single: false, oneVersion: true }
-  - assert:
+  - name: ${{ inputs.member }} is a member
+    assert:
       - that: inputs.member in steps.before.byName
         else: ${{ inputs.cluster }} has no member named ${{ inputs.member }}.
   - id: destination

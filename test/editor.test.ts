@@ -93,9 +93,9 @@ describe('the editor underlines', () => {
       [],
     ],
     [
-      'an unknown input and a missing one',
+      'an unknown input, but no missing one, which may stand further out',
       uses('      cluster: a\n      hst: b‸'),
-      ['8:5 Missing property "host".', '10:7 Property hst is not allowed.'],
+      ['10:7 Property hst is not allowed.'],
     ],
     [
       'a value of another type',
@@ -119,7 +119,7 @@ describe('the editor underlines', () => {
       runbook(
         '  - forEach: inputs.list\n    as: m\n    steps:\n      - uses: service.stop\n        with: { cluster: a, host: b }\n        undo:\n          - uses: service.start\n            with: { cluster: a, hst: b }‸',
       ),
-      ['14:13 Missing property "host".', '14:33 Property hst is not allowed.'],
+      ['14:33 Property hst is not allowed.'],
     ],
     ['a step without an action', runbook('  - id: a‸'), ['7:5 Missing property "uses".']],
   ])('%s', async (_what, text, expected) => {

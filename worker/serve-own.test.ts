@@ -27,7 +27,7 @@ test('an edited program and an edited rule apply at once', async () => {
     actions
       .get('my.look')
       ?.prepare({ host: 'h' })
-      .run({ program } as never)
+      .run({ program, inventory: { hosts: {}, clusters: {} }, run: {} } as never)
   await expect(run()).rejects.toThrow('first')
   writeFileSync(actionFile, action.replace('first', 'second'))
   writeFileSync(kindFile, `${kind}rule: { atLeast: 2 }\n`)

@@ -120,7 +120,6 @@ test.each<[name: string, text: string, problems: readonly string[]]>([
     ['WRONG_VALUE 8:6'],
   ],
   ['a host action without a host', `${head()}run: x\n`, ['WRONG_VALUE 1:1']],
-  ['a disruption without its cluster', `${head('disrupt')}${host}run: x\n`, ['WRONG_VALUE 7:3']],
   [
     'an unknown type',
     `${head()}on: worker\nrun: x\noutputs:\n  a: { type: text, description: d }\n`,

@@ -164,7 +164,12 @@ function explainFor({ ids }: Compiler, scope: TypeScope): Explain {
   return (owner, name) => {
     if (owner?.kind !== 'object' || (owner.name !== 'steps' && owner.name !== 'vars')) return undefined
     const absent = scope.absent[`${owner.name}.${name}`]
-    if (absent !== undefined) return { code: 'MAY_BE_ABSENT', message: absent, hint: keepInVariable }
+    if (absent !== undefined)
+      return {
+        code: 'MAY_BE_ABSENT',
+        message: absent,
+        hint: absent.includes('may be missing') ? keepInVariable : undefined,
+      }
     if (owner.name !== 'steps' || !ids.has(name)) return undefined
     const message = `The outputs of step "${name}" cannot be read here.`
     const hint =

@@ -1,4 +1,4 @@
-import { patternProblem } from '../expression/functions/pattern.ts'
+import { patternProblem } from '../util/pattern.ts'
 import { checkShape } from '../yaml/check-shape.ts'
 import type { Code } from '../yaml/codes.ts'
 import { complain, warnOfNumber, type Compiler } from './compiler.ts'

@@ -4,7 +4,7 @@ import { makeStrict } from './cel-strict.ts'
 import { allFunctions } from './functions/all.ts'
 import { nameIn } from './functions/function-spec.ts'
 import { sortedBy } from './sorted-by.ts'
-import { patternProblem } from './functions/pattern.ts'
+import { patternProblem } from '../util/pattern.ts'
 
 /** How many loops may be inside each other. */
 const maxLoops = 3

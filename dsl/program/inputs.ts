@@ -1,4 +1,4 @@
-import { patternOf } from '../expression/functions/pattern.ts'
+import { patternOf } from '../util/pattern.ts'
 import { amountText, parseBytes, parseDuration } from '../util/duration.ts'
 import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } from './input-names.ts'
 import { isRecord, own, type Json } from '../util/json.ts'

@@ -66,12 +66,14 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   const errors = [...document.errors, ...document.warnings].slice(0, maxErrors)
   const causes = causesOf(source, errors)
   if (causes.length > 0) return { ok: false, problems: causes }
-  // `checkTag` reports every tag.
+  // `checkTag` says more about a tag.
   const problems = errors
     .filter(({ code }) => code !== 'TAG_RESOLVE_FAILED')
     .map((error) => parserProblem(source, error))
   const conversion: Conversion = { source, problems }
   const root = document.contents === null ? undefined : convertNode(conversion, document.contents, 0)
+  // The parser drops a tag that it cannot even read.
+  if (problems.length === 0) problems.push(...errors.map((error) => parserProblem(source, error)))
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
   if (root === undefined || (root.kind === 'scalar' && root.value === null)) {
     const message = 'The file is empty.'
@@ -115,6 +117,7 @@ function parserProblem(source: Source, error: YAMLError): Problem {
 
 function complaintOf({ code, message }: YAMLError): ProblemDetails {
   if (code === 'NON_STRING_KEY') return { code: 'KEY_NOT_TEXT', message: keyNotText }
+  if (code === 'TAG_RESOLVE_FAILED') return { code: 'TAG', message: 'Tags are not allowed.' }
   if (code !== 'MULTIPLE_DOCS') return syntax(message)
   const second = 'A second document starts here. A file may contain only one.'
   return { code: 'MORE_THAN_ONE_DOCUMENT', message: second }

@@ -2,13 +2,13 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { whyNoSynapse } from '../../lab/programs/synapse-program.ts'
 import { startMatrixStage } from './matrix-stage.ts'
 import { type SlackStage, startSlackStage } from './slack-stage.ts'
-import { campaignTest } from '../support/breadth.ts'
+import { campaignTest, inCampaign } from '../support/breadth.ts'
 import { limitsSuite } from './limits.ts'
 import { chatSuite } from './suite.ts'
 import { until } from '../support/world.ts'
 import { type ChatWorld, heardFrom, idsOf, startChatWorld } from './world.ts'
 
-/** Runs the same suite on Matrix and Slack, with one cluster and one worker for both. */
+/** Runs the suite on Matrix, and in the campaign on Slack too, with one cluster and one worker for both. */
 
 let world: ChatWorld
 beforeAll(async () => {
@@ -25,7 +25,7 @@ chatSuite(
   'Slack, with Bolt and a stand-in for the servers of Slack',
   () => world,
   startSlack,
-  describe,
+  inCampaign ? describe : () => undefined,
   { procedureTest: campaignTest, waitTest: test },
   () => {
     test('the slash command opens a form for missing inputs, and the submitted form is planned', async () => {

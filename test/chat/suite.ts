@@ -21,7 +21,7 @@ export function chatSuite(
   name: string,
   worldOf: () => ChatWorld,
   startStage: () => Promise<Stage>,
-  here: typeof describe | typeof describe.skip = describe,
+  here: (name: string, tests: () => void) => void = describe,
   /** The functions that register the long tests: those of complete procedures, and those that wait for a timeout. */
   { procedureTest, waitTest }: LongTests = { procedureTest: test, waitTest: campaignTest },
   /** Registers tests for this platform only. They run after ada was enrolled. */

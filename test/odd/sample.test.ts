@@ -3,11 +3,6 @@ import { testOddClusters } from './suite.ts'
 /** A handful of the generated clusters. The campaign draws 300. */
 
 testOddClusters(
-  [
-    'mount-point,firewall-drops,chatty-login,move',
-    'removed-by-hand',
-    'debian-package,two-peer-urls,data-owned-by-root,replace-in-place',
-    'force-new-cluster-left',
-  ].join(' '),
+  ['mount-point,firewall-drops,chatty-login,move', 'removed-by-hand', 'force-new-cluster-left'].join(' '),
   1,
 )

@@ -87,7 +87,7 @@ describe('a member moves in spite of the loss of', () => {
     },
   }
 
-  test.each(sampled(Object.entries(faults), 2))(
+  test.each(sampled(Object.entries(faults)))(
     '%s',
     async (_what, fault) => {
       const { key, from, to, warm, end, lost } = await moved(fault)

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { Report } from '../../audit/report/model.ts'
 import { recoveryInShort, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
+import { campaignTest } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import {
   lostRevisions,
@@ -98,45 +99,49 @@ test('a recovery from a survivor, after one that was terminated while it asked',
   expect(writes?.unavailableMs).toBeGreaterThanOrEqual(writes?.longestGapMs ?? NaN)
 }, 240_000)
 
-test('a recovery from a snapshot, with the same figures in the terminal, the list and the report', async () => {
-  let [id, taken] = ['', {} as Record<string, unknown>]
-  let before = new Map<string, number>()
-  const writer = await writingThroughout(world, async (writing) => {
-    taken = await backup()
-    await moreWrites(writing, 9)
-    await lose(['h1', 'h2', 'h3'])
-    before = new Map(writing.acknowledged())
-    const run = await recover()
-    expect(await approve(run)).toContain('Their number is unknown')
-    await run.result()
-    id = run.id
-  })
-  const report = await reportOn(world.environment, id)
-  const { recovery, answer, decisions, margin } = report
-  expectOutage(report, writer.figures())
-  await expectClusterAsClientsSeeIt(report)
-  expect(answer).toMatchObject(memo)
-  expect(decisions).toMatchObject([{ answers: [{ by: 'ada', decision: 'approve', accepted: true }] }])
-  expect([margin[0]?.margin, margin.at(-1)?.margin]).toEqual([-2, 1])
-  expect(recovery?.source).toMatchObject({
-    place: `${String(taken['host'])}:${String(taken['path'])}`,
-    revision: taken['revision'],
-    takenMs: Date.parse(String(taken['takenAt'])),
-    whyMore: expect.stringContaining('nobody can know the last write'),
-  })
-  const lost = await lostRevisions(world, writer)
-  expect(lost.length).toBeGreaterThanOrEqual(9)
-  expect(lost).toEqual(revisionsAbove(before, recovery?.source?.revision ?? NaN))
+campaignTest(
+  'a recovery from a snapshot, with the same figures in the terminal, the list and the report',
+  async () => {
+    let [id, taken] = ['', {} as Record<string, unknown>]
+    let before = new Map<string, number>()
+    const writer = await writingThroughout(world, async (writing) => {
+      taken = await backup()
+      await moreWrites(writing, 9)
+      await lose(['h1', 'h2', 'h3'])
+      before = new Map(writing.acknowledged())
+      const run = await recover()
+      expect(await approve(run)).toContain('Their number is unknown')
+      await run.result()
+      id = run.id
+    })
+    const report = await reportOn(world.environment, id)
+    const { recovery, answer, decisions, margin } = report
+    expectOutage(report, writer.figures())
+    await expectClusterAsClientsSeeIt(report)
+    expect(answer).toMatchObject(memo)
+    expect(decisions).toMatchObject([{ answers: [{ by: 'ada', decision: 'approve', accepted: true }] }])
+    expect([margin[0]?.margin, margin.at(-1)?.margin]).toEqual([-2, 1])
+    expect(recovery?.source).toMatchObject({
+      place: `${String(taken['host'])}:${String(taken['path'])}`,
+      revision: taken['revision'],
+      takenMs: Date.parse(String(taken['takenAt'])),
+      whyMore: expect.stringContaining('nobody can know the last write'),
+    })
+    const lost = await lostRevisions(world, writer)
+    expect(lost.length).toBeGreaterThanOrEqual(9)
+    expect(lost).toEqual(revisionsAbove(before, recovery?.source?.revision ?? NaN))
 
-  const lines = recoveryLines(recovery as never)
-  const flat = (text: string) => text.replace(/[`*:\s]/g, '')
-  const [ticket = ''] = (await printed('audit', 'report', id)).split('\n---\n')
-  expect(ticket.split('\n').length).toBeLessThan(25)
-  for (const text of [ticket, await printed('show', id)])
-    for (const line of lines) expect(flat(text)).toContain(flat(line))
-  expect(await printed('audit', 'list', id)).toContain(recoveryInShort(recovery as never))
+    const lines = recoveryLines(recovery as never)
+    const flat = (text: string) => text.replace(/[`*:\s]/g, '')
+    const [ticket = ''] = (await printed('audit', 'report', id)).split('\n---\n')
+    expect(ticket.split('\n').length).toBeLessThan(25)
+    for (const text of [ticket, await printed('show', id)])
+      for (const line of lines) expect(flat(text)).toContain(flat(line))
+    expect(await printed('audit', 'list', id)).toContain(recoveryInShort(recovery as never))
 
-  const ofHost = await printed('audit', 'show', id, '--host', 'h2', '--full')
-  expect(ofHost).toContain('snapshot restore')
-  expect(ofHost.match(/^\d{4}-.* h[13]: /gm)).toBeNull()
-}, 240_000)
+    const ofHost = await printed('audit', 'show', id, '--host', 'h2', '--full')
+    expect(ofHost).toContain('snapshot restore')
+    expect(ofHost.match(/^\d{4}-.* h[13]: /gm)).toBeNull()
+  },
+  240_000,
+)

@@ -6,6 +6,7 @@ import type { Browser, Page } from 'playwright-core'
 import { runPage } from '../../dsl/pages/run-page.ts'
 import { runWithId, startRun, startWorld, until, whoIsWhere, type World } from '../support/world.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
+import { campaignTest } from '../support/breadth.ts'
 import { browserPath, launchBrowser, shot } from '../support/browser.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 
@@ -120,63 +121,67 @@ withBrowser('the Temporal UI as the only client', () => {
     )
   }, 300_000)
 
-  test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
-    for (const host of ['h2', 'h3']) {
-      await world.lab.kill(host)
-      rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
-    }
-    await untilLeaderless(world)
-    await openDetails('quorate-START-HERE', /The quorum is lost/)
-    const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
-    await inspection.result()
-    const { runId } = await inspection.handle.describe()
-    await page.goto(runPage({ base: world.temporal.uiUrl, namespace: 'default' }, inspection.id, runId))
-    await page.getByText('User Metadata').first().click()
-    await details().getByText('Start etcd-recover').waitFor()
-    await shot(page, 'ui-inspected.png')
-    const unnamed = await start('Start etcd-recover', (input) => input.replace('"by":""', '"by":"…"'))
-    expect(await failureOf(runWithId(world.connection, unnamed).handle)).toMatchObject({
-      type: 'InputError',
-      stack: '',
-    })
-    await openDetails(unnamed, /gave no name/)
+  campaignTest(
+    'a cluster is recovered, and its requester has a name and cannot approve',
+    async () => {
+      for (const host of ['h2', 'h3']) {
+        await world.lab.kill(host)
+        rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+      }
+      await untilLeaderless(world)
+      await openDetails('quorate-START-HERE', /The quorum is lost/)
+      const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
+      await inspection.result()
+      const { runId } = await inspection.handle.describe()
+      await page.goto(runPage({ base: world.temporal.uiUrl, namespace: 'default' }, inspection.id, runId))
+      await page.getByText('User Metadata').first().click()
+      await details().getByText('Start etcd-recover').waitFor()
+      await shot(page, 'ui-inspected.png')
+      const unnamed = await start('Start etcd-recover', (input) => input.replace('"by":""', '"by":"…"'))
+      expect(await failureOf(runWithId(world.connection, unnamed).handle)).toMatchObject({
+        type: 'InputError',
+        stack: '',
+      })
+      await openDetails(unnamed, /gave no name/)
 
-    await openDetails('quorate-START-HERE', /The quorum is lost/)
-    const run = runWithId(
-      world.connection,
-      await start('Start etcd-recover', (input) => signed(input).replace('{', '{"stable":"500ms",')),
-    )
-    await waitingOf(run)
-    // The tab "Call Stack" shows this query.
-    expect(await run.handle.query('__stack_trace')).toMatch(/at .*decide/)
-    await open(run.id)
-    await page
-      .getByText(/WAITS FOR AN APPROVAL: recover \(way: survivor\)/)
-      .first()
-      .waitFor()
-    await expect(
-      run.handle.executeUpdate('approve', { args: [{ by: '…', comment: '…' }] }),
-    ).rejects.toMatchObject({
-      cause: { message: 'Put your name in "by".' },
-    })
-    await update('approve', { by: 'ada', comment: 'my own' })
-    await page
-      .getByText(/ada started this run, so another person/)
-      .first()
-      .waitFor()
-    await open(run.id)
-    await page
-      .getByText(/REFUSED: approve by ada/)
-      .first()
-      .waitFor()
-    await shot(page, 'ui-waits.png')
-    await openDetails(run.id, /nobody can know the last write/)
-    await shot(page, 'ui-asks.png')
-    await update('approve', { by: 'grace', comment: 'go on' })
-    await run.handle.result()
-    await openDetails(run.id, /Cluster now: 3 of 3 members healthy/)
-    await shot(page, 'ui-recovered.png')
-  }, 300_000)
+      await openDetails('quorate-START-HERE', /The quorum is lost/)
+      const run = runWithId(
+        world.connection,
+        await start('Start etcd-recover', (input) => signed(input).replace('{', '{"stable":"500ms",')),
+      )
+      await waitingOf(run)
+      // The tab "Call Stack" shows this query.
+      expect(await run.handle.query('__stack_trace')).toMatch(/at .*decide/)
+      await open(run.id)
+      await page
+        .getByText(/WAITS FOR AN APPROVAL: recover \(way: survivor\)/)
+        .first()
+        .waitFor()
+      await expect(
+        run.handle.executeUpdate('approve', { args: [{ by: '…', comment: '…' }] }),
+      ).rejects.toMatchObject({
+        cause: { message: 'Put your name in "by".' },
+      })
+      await update('approve', { by: 'ada', comment: 'my own' })
+      await page
+        .getByText(/ada started this run, so another person/)
+        .first()
+        .waitFor()
+      await open(run.id)
+      await page
+        .getByText(/REFUSED: approve by ada/)
+        .first()
+        .waitFor()
+      await shot(page, 'ui-waits.png')
+      await openDetails(run.id, /nobody can know the last write/)
+      await shot(page, 'ui-asks.png')
+      await update('approve', { by: 'grace', comment: 'go on' })
+      await run.handle.result()
+      await openDetails(run.id, /Cluster now: 3 of 3 members healthy/)
+      await shot(page, 'ui-recovered.png')
+    },
+    300_000,
+  )
 
   test.each([
     [{ by: 'ada' }, /Your name and your reason go here: "@run"/],

@@ -12,7 +12,7 @@ export interface ImportRule {
 }
 
 export const rules: Readonly<Record<string, ImportRule>> = {
-  dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js'] },
+  dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js', 're2js'] },
   workflows: {
     directories: ['dsl'],
     packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves', 'fflate'],

@@ -92,7 +92,7 @@ test.each<[Effect, 'done' | 'refused']>([
   const outcome = await perform(action, {}, { quorum: 'lost' }).then(
     () => 'done',
     (error: unknown) =>
-      error instanceof Error && /which cluster has lost its quorum/.test(error.message) ? 'refused' : error,
+      error instanceof Error && /the run holds no lock/.test(error.message) ? 'refused' : error,
   )
   expect([outcome, done]).toEqual([expected, expected === 'done' ? 1 : 0])
 })

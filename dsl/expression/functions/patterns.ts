@@ -1,4 +1,4 @@
-import { patternOf, type Pattern } from './pattern.ts'
+import { patternOf, type Pattern } from '../../util/pattern.ts'
 import { spend } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 

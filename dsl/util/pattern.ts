@@ -1,5 +1,5 @@
 import { RE2JS } from 're2js'
-import { messageOf } from '../../util/text.ts'
+import { messageOf } from './text.ts'
 
 /** A pattern in JavaScript's syntax, which RE2 matches in time that is linear in the text. */
 export interface Pattern {

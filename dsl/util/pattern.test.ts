@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { fc } from '../../../test/support/properties.ts'
+import { fc } from '../../test/support/properties.ts'
 import { patternOf, patternProblem } from './pattern.ts'
 
 const atoms = String.raw`a b A - ] } { 😀 . \s \S \w \W \d \. \a \z \p \Q \cJ \c \x61 \x \u00a0 \0 \n [^] [] [a-c] [^a] [\b] [\w-.] [[:alpha:]] [😀] (a|b) (?:a|) (a*)`
