@@ -20,7 +20,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
       ...steps
         .filter((step) => isNew(stateOf(step, options.now)))
         .toSorted(byTime)
-        .map((step) => stepLine(step, '', options)),
+        .map((step) => stepLine(isPhase(step) ? asHeading(step) : step, '', options)),
       ...(isNew(situationOf(run, options)) ? frame.slice(1) : []),
     ]
   }
@@ -28,10 +28,21 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
 
 const LONG_MS = 3_000
 
-/** Sorts steps by their end. A group comes after its steps. */
+/** No id has a dash, so only the compiler makes such a path. */
+const isPhase = ({ step }: StepView): boolean => /(^|\/)phase-\d+$/.test(step)
+
+const asHeading = ({ step, summary, depth }: StepView): StepView => ({
+  step,
+  summary,
+  depth,
+  status: 'running',
+})
+
+/** Sorts steps by their end. A group comes after its steps, and a phase before them. */
 function byTime(left: StepView, right: StepView): number {
-  if (left.endedMs === undefined || right.endedMs === undefined) return 0
-  return left.endedMs - right.endedMs || right.depth - left.depth
+  const [leftMs, rightMs] = [left, right].map((step) => (isPhase(step) ? step.startedMs : step.endedMs))
+  if (leftMs === undefined || rightMs === undefined) return 0
+  return leftMs - rightMs || (isPhase(left) || isPhase(right) ? 0 : right.depth - left.depth)
 }
 
 function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
@@ -39,8 +50,10 @@ function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
 }
 
 /** Returns a key for the state of a step, or `-` for a state without a line. */
-function stateOf({ step, status, startedMs, endedMs, folded }: StepView, now: number): string {
+function stateOf(view: StepView, now: number): string {
+  const { step, status, startedMs, endedMs, folded } = view
   if (status === 'pending') return '-'
+  if (isPhase(view)) return status === 'notNeeded' ? '-' : step
   if (folded !== undefined) return `${step} ${Math.floor(folded / 100)}`
   if (status !== 'running') return `${step} ${status} ${endedMs ?? ''}`
   return startedMs !== undefined && now - startedMs > LONG_MS ? `${step} running` : '-'

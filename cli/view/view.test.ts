@@ -274,6 +274,19 @@ describe('a run as lines', () => {
 })
 
 describe('a run as lines of a log', () => {
+  test('has each phase once, above its steps', () => {
+    const steps = [
+      step('Checks', 'done', { step: 'phase-0', startedMs: 0, endedMs: 900 }),
+      step('look', 'done', { startedMs: 0, endedMs: 900, depth: 1 }),
+      step('Stop', 'running', { step: 'phase-2', startedMs: 900 }),
+    ]
+    const lines = lineWriter()
+    const [, ...first] = lines(snapshot({ phase: 'running', steps }), options)
+    expect(first).toEqual(['  ● Checks', expect.stringMatching(/^ {4}✔ look/), '  ● Stop'])
+    const ended = steps.with(2, step('Stop', 'done', { step: 'phase-2', startedMs: 900, endedMs: 950 }))
+    expect(lines(snapshot({ phase: 'running', steps: ended }), options)).toEqual([])
+  })
+
   test('says each thing once', () => {
     const lines = lineWriter()
     expect(lines(running, options)).toEqual([

@@ -26,6 +26,7 @@ beforeAll(async () => {
   const settings = {
     QUORATE_RUNBOOKS: resolve(__dirname, '../../examples/everyday'),
     API_AUTH: 'Bearer for-a-test',
+    QUORATE_HTTP: '127.0.0.1',
   }
   world = await startWorld({ settings })
   const { clusters: _none, ...inventory } = parse(readFileSync(world.lab.inventory, 'utf8'))

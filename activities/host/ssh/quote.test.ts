@@ -15,7 +15,10 @@ const printWords = 'process.stdout.write(JSON.stringify(process.argv.slice(1)))'
 /** Does the same as `wordsThrough`, but faster. A NUL byte ends each word. */
 function wordsByPrintf(shell: string, argv: readonly string[]): readonly string[] {
   const line = shellCommand(['printf', '%s\\0', ...argv])
-  return execFileSync(shell, ['-c', line], { encoding: 'utf8' }).split('\0').slice(0, -1)
+  // With a socket as its input, bash reads ~/.bashrc, which can be slow. Source: bash(1), INVOCATION.
+  return execFileSync(shell, ['-c', line], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
+    .split('\0')
+    .slice(0, -1)
 }
 
 for (const shell of ['sh', 'dash', 'bash', 'busybox'].filter(hasShell)) {
