@@ -17,12 +17,7 @@ steps:
     end: false alarm
   - id: worst
     uses: host.run.read
-    with:
-      {
-        env: { DIR: '${{ inputs.mountpoint }}' },
-        run: 'du -xs "$DIR"/* | sort -rn | head -5',
-        returns: lines,
-      }
+    with: { env: { D: '${{ inputs.mountpoint }}' }, run: 'du -xs "$D"/* | sort -rn | head', returns: lines }
   - id: choose
     ask:
       message: 'The largest directories: ${{ steps.worst.returned.join(", ") }}. What now?'
