@@ -29,7 +29,7 @@ export interface RunSummary {
   /** Somebody terminated it in Temporal. Its phase is `failed`. */
   readonly terminated?: true
   readonly cluster?: string
-  /** What a run without a cluster locks, for people. */
+  /** The label of the lock, for a run without a cluster. */
   readonly lock?: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly link?: string

@@ -49,7 +49,7 @@ interface Compiled {
   readonly steps: readonly Step[]
 }
 
-/** What a run locks. A runbook that only reads locks something only if it says so. */
+/** Compiles the lock. A runbook that only reads locks something only if it says so. */
 export function compileLock(
   context: ScopeContext,
   root: YamlNode,

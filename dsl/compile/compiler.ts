@@ -58,7 +58,7 @@ export interface Compiler {
   readonly pinned: Map<string, PinnedAction>
   /** The runbooks that it calls, and those that they call. */
   readonly calls: Set<string>
-  /** What can be read at each `end` step. */
+  /** The scope at each `end` step. */
   readonly ends: TypeScope[]
   /** The values that an input or an answer can have, by the expression that reads it. */
   readonly choices: Map<string, readonly string[]>

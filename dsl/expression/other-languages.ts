@@ -1,6 +1,6 @@
 import { own } from '../util/json.ts'
 
-/** What people write who know Jinja, Python or the expressions of GitHub Actions, and what CEL has instead. */
+/** Hints from the syntax of Jinja, Python and GitHub Actions to that of CEL. */
 const syntax: readonly (readonly [RegExp, string])[] = [
   [/\bis (?:not )?(?:defined|undefined|none)\b/, 'Write has(x.field), or x != null.'],
   [

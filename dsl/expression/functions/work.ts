@@ -1,9 +1,9 @@
 /** The limits of one evaluation. They are counted, not timed, so that a workflow replays with the same result. */
 export const limits = {
   steps: 10_000_000,
-  /** Of a text that an expression makes, and of all texts in its result. */
+  /** The limit for a text that an expression makes, and for all texts in its result. */
   characters: 4_000_000,
-  /** Of the values that an expression reads, of a list that it makes, and of its result. */
+  /** The limit for the values that an expression reads, for a list that it makes, and for its result. */
   parts: 200_000,
   depth: 200,
 } as const
