@@ -37,7 +37,7 @@ inputs:
 with:
   version: ${{ inputs.version }}
   member: ${{ one.member }}
-  host: ${{ one.host }}
+  host: ${{ host }}
 
 checks:
   - id: plan
@@ -82,8 +82,6 @@ steps:
     maxParallel: 10
     steps:
       - uses: etcd.binary.switch
-        with:
-          host: ${{ host }}
         undo: etcd.binary.restore
   - id: units
     uses: etcd.bootstrap.unit
@@ -97,6 +95,7 @@ steps:
     steps:
       - uses: etcd.config.write
         with:
+          host: ${{ one.host }}
           initialCluster: '${{ inputs.discovery == "static" ? steps.plan.initialCluster : "" }}'
           state: new
           token: ${{ steps.plan.token }}
@@ -126,8 +125,6 @@ steps:
     maxParallel: 10
     steps:
       - uses: service.enable
-        with:
-          host: ${{ host }}
   - id: start # The members start together, because a new cluster needs a quorum to come up.
     uses: etcd.bootstrap.start
     undo: etcd.bootstrap.stop
@@ -155,6 +152,7 @@ steps:
     steps:
       - uses: etcd.config.write
         with:
+          host: ${{ one.host }}
           initialCluster: ${{ steps.plan.initialCluster }}
           state: existing
           token: ${{ steps.plan.token }}

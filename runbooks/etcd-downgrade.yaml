@@ -24,10 +24,7 @@ with:
 
 checks:
   - id: before
-    call: etcd.can-spare
-  - call: etcd.can-stop
-    with:
-      hosts: ${{ steps.before.members.sortedBy(m, m.name).map(m, m.host) }}
+    call: etcd.can-stop
   - id: plan
     name: check the change to ${{ inputs.version }}
     uses: etcd.downgrade.check
@@ -45,13 +42,8 @@ steps:
     with:
       action: validate
       version: ${{ inputs.version }}
-  # Every host gets the program first, so that a problem shows while all members still run their version.
-  - name: take a backup and install ${{ inputs.version }} beside the running version
-    parallel:
-      - id: backup
-        uses: etcd.backup
-      - id: stage
-        uses: etcd.binary.stage
+  - id: staged
+    call: etcd.stage-version
   - id: ready
     name: check that etcd ${{ inputs.version }} accepts the settings on every host
     uses: etcd.downgrade.check
@@ -125,5 +117,5 @@ outputs:
   clusterVersion: ${{ steps.after.clusterVersion }}
   storageVersion: ${{ steps.after.storageVersion }}
   agree: ${{ steps.after.agree }}
-  backup: ${{ steps.backup.path }}
-  backupHost: ${{ steps.backup.host }}
+  backup: ${{ steps.staged.path }}
+  backupHost: ${{ steps.staged.host }}

@@ -50,14 +50,11 @@ checks:
   - forEach: steps.plan.steps
     as: turn
     steps:
-      - id: check
-        uses: etcd.destination.check
+      - call: etcd.can-join
         with:
           host: ${{ turn.host }}
-          joining: true
-          matching: true
+          model: ${{ vars.first.name }}
           without: ${{ steps.before.members.map(m, !m.healthy || vars.unreachable, m.host) }}
-        else: No member can run on ${{ turn.host }}
 
 steps:
   - id: consent

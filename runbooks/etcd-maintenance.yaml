@@ -141,9 +141,7 @@ steps:
           A member is unhealthy after ${{ member.name }} was defragmented. Bring that member back, then retry. If it
           cannot come back, abort, replace it (etcd-replace-member) and start again
       - set:
-          freed: >-
-            ${{ vars.freed + [member.name + ": " + asBytes(steps.rewritten.freedBytes) + " of " +
-            asBytes(steps.rewritten.beforeBytes) + " given back in " + asDuration(steps.rewritten.tookMs)] }}
+          freed: "${{ vars.freed + [member.name + ': ' + steps.rewritten.text] }}"
           freedBytes: ${{ vars.freedBytes + steps.rewritten.freedBytes }}
 
   - phase: Lower the alarms, and compare the data
@@ -178,9 +176,7 @@ outputs:
   left: "${{ steps.plan.members.map(m, !m.worth && inputs.members != 'all', m.name + ': ' + m.why) }}"
   compactedTo: ${{ vars.revision }}
   wasFull: ${{ steps.before.alarms.size() > 0 }}
-  databases: >-
-    ${{ steps.room.members.map(m, m.name + ": " + asBytes(m.dbSizeBytes) + (m.quotaBytes > 0 ? " of a quota of " +
-    asBytes(m.quotaBytes) : "")) }}
+  databases: ${{ steps.room.databases }}
   advice: ${{ steps.room.advice }}
   backup: ${{ vars.backup }}
   backupHost: ${{ vars.backupHost }}

@@ -64,15 +64,10 @@ steps:
     forEach: steps.plan.members.filter(m, m.certificates != "kept")
     as: member
     steps:
-      - if: member.certificates == "given"
-        uses: etcd.certificates.stage
+      - call: etcd.certify-addresses
         with:
+          source: ${{ member.certificates }}
           directory: ${{ inputs.certificates }}
-        undo: etcd.certificates.restore
-      - if: member.certificates == "signed"
-        uses: etcd.certificates.sign
-        undo: etcd.certificates.restore
-      - uses: etcd.certificates.put
 
   - phase: Give one member at a time its new address
   - id: members
@@ -103,12 +98,7 @@ steps:
             with:
               address: ${{ member.former }}
               peerUrls: ${{ steps.before.byName[member.member].peerUrls }}
-      - id: record
-        uses: inventory.address
-        undo:
-          - uses: inventory.address
-            with:
-              address: ${{ member.former }}
+      - call: etcd.note-address
       - id: reached
         name: ${{ member.member }} is healthy at ${{ member.address }}, and stays so
         gate: etcd.inspect

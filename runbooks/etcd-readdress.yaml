@@ -63,25 +63,18 @@ steps:
         forEach: steps.plan.members.filter(m, m.moves)
         as: member
         steps:
-          - uses: inventory.address
-            undo:
-              - uses: inventory.address
-                with:
-                  address: ${{ member.former }}
+          - call: etcd.note-address
+            with:
+              former: ${{ member.former }}
       - id: certificates # Without them, a member that still runs would refuse the question whether the quorum is lost.
         name: bring certificates for both addresses
         forEach: steps.plan.members.filter(m, m.certificates != "kept")
         as: member
         steps:
-          - if: member.certificates == "given"
-            uses: etcd.certificates.stage
-            undo: etcd.certificates.restore
-          - if: member.certificates == "signed"
-            uses: etcd.certificates.sign
+          - call: etcd.certify-addresses
             with:
+              source: ${{ member.certificates }}
               former: ${{ member.former }}
-            undo: etcd.certificates.restore
-          - uses: etcd.certificates.put
       - id: quorum
         uses: etcd.quorum.check
       - name: the quorum is lost

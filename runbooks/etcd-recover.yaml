@@ -120,8 +120,7 @@ steps:
 outputs:
   way: ${{ vars.way }}
   because: ${{ steps.survey.because }}
-  lost: >-
-    ${{ vars.way == "start" ? "" : vars.way == "survivor" ? steps.survey.survivor.loses : steps.survey.snapshot.loses }}
+  lost: ${{ steps.survey.losesBy[vars.way] }}
   knownRevision: ${{ steps.survey.knownRevision }}
   clusterIdBefore: ${{ steps.survey.clusterId }}
   clusterId: ${{ steps.after.clusterId }}

@@ -77,14 +77,11 @@ checks: # The run checks the conditions for both the removal and the addition be
       - that: steps.old.sshReachable || vars.old.host != inputs.to
         else: SSH cannot reach ${{ inputs.to }}, so the new member cannot run there. Choose another host.
   - id: check # This also holds for the old member's own host, because its removal cannot be undone.
-    uses: etcd.destination.check
+    call: etcd.can-join
     with:
-      member: ${{ vars.model.name }}
-      joining: true
-      matching: true
+      model: ${{ vars.model.name }}
       replacing: ${{ vars.old.host == inputs.to }}
       without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
-    else: No member can run on ${{ inputs.to }}
 
 steps:
   - phase: Replace ${{ inputs.member }} with ${{ vars.name }}

@@ -54,16 +54,12 @@ checks:
       - call: etcd.can-fence
         with:
           acknowledged: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
-      - id: check
-        uses: etcd.destination.check
+      - call: etcd.can-join
         with:
-          member: ${{ steps.before.members.filter(m, m.healthy)[0].name }}
           host: ${{ turn.host }}
-          joining: true
-          matching: true
+          model: ${{ steps.before.members.filter(m, m.healthy)[0].name }}
           replacing: ${{ turn.from == turn.host }}
           without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
-        else: No member can run on ${{ turn.host }}
 
 steps:
   - id: consent

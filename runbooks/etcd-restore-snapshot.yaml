@@ -108,6 +108,7 @@ steps:
   - phase: Say what will be lost
   - set:
       behind: ${{ [steps.survey.knownRevision - steps.snapshot.revision, 0].max() }}
+      upTo: up to ${{ steps.survey.knownRevision }}
       own: ${{ steps.survey.backups.filter(b, b.sha256 == steps.sent.sha256) }}
       # Clients remember revisions, so the restored cluster must start above every revision that they can have seen.
       bumpBy: >-
@@ -117,7 +118,7 @@ steps:
       unknown: >-
         ${{ vars.own.exists(b, has(b.clusterId) && b.clusterId != steps.survey.clusterId) ?
         "The backup belongs to another cluster ID than the data directories." : steps.survey.whyRevisionUnknown }}
-      upTo: up to ${{ steps.survey.knownRevision }}
+      atLeast: '${{ vars.behind == 0 ? "" : ", at least " + string(vars.behind) + " revisions " + vars.upTo }}'
       takenAt: '${{ vars.own.size() > 0 ? vars.own[0].takenAt : "a time that nothing tells" }}'
       keys: >-
         ${{ inputs.keys >= 0 ? inputs.keys : vars.own.exists(b, b.keys >= 0) ? vars.own[0].keys :
@@ -129,10 +130,7 @@ steps:
     set:
       lost: >-
         ${{ vars.unknown == "" ? string(vars.behind) + " revisions, " + vars.upTo + "." :
-        "an unknown number of revisions" + (vars.behind == 0 ? "" :
-        ", at least " + string(vars.behind) + " revisions " + vars.upTo) + ". " + vars.unknown }}
-      backup: ''
-      backupHost: ''
+        "an unknown number of revisions" + vars.atLeast + ". " + vars.unknown }}
       alarm: ''
   - id: consent
     name: accept the loss of writes after the snapshot
@@ -143,8 +141,7 @@ steps:
         ${{ steps.snapshot.revision }}, taken at ${{ vars.takenAt }}.
 
 
-        ${{ steps.survey.recommend != 'start' ? '' :
-        'NOTHING NEEDS TO BE LOST. ' + steps.survey.because + ' If you restore anyway:' }}
+        ${{ steps.survey.needless }}
 
 
         **Later writes will be lost**: ${{ vars.lost }}
@@ -152,8 +149,7 @@ steps:
 
 
         Every old member will be stopped and fenced, and its data kept. The restored members will run on
-        ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') +
-        (steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ')) }}.
+        ${{ steps.plan.placement }}.
 
         Hosts that you confirm are off:
         ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
@@ -179,16 +175,10 @@ steps:
         with:
           host: ${{ old.host }}
         steps:
-          - id: stop
-            uses: service.stop
-            undo:
-              - if: old.service == "running"
-                uses: service.start
-                with:
-                  acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-          - id: disable
-            uses: service.disable
-            undo: service.enable
+          - call: etcd.fence
+            with:
+              service: ${{ old.service }}
+              acknowledged: ${{ inputs.acknowledgeUnreachable }}
           - id: data
             if: old.data == "there"
             uses: dir.setAside
@@ -312,18 +302,9 @@ steps:
 
   - phase: Take a backup, and update the clients
   - uses: snapshot.discard
-  - id: saved # The host of the backups may be among the lost ones.
-    steps:
-      - id: backup
-        uses: etcd.backup
-      - set:
-          backup: ${{ steps.backup.path }}
-          backupHost: ${{ steps.backup.host }}
-    rescue:
-      - notify:
-          message: >-
-            ${{ inputs.cluster }} is restored, but has no backup yet: ${{ failure.message }} Repair that, then run
-            etcd-backup.
+  - id: saved
+    call: etcd.try-backup
+    with: { otherwise: 'is restored, but has no backup yet' }
   - id: told
     call: etcd-after-change
   - id: after
@@ -347,5 +328,5 @@ outputs:
   agree: ${{ steps.after.agree }}
   members: ${{ steps.plan.seats.map(s, s.member + " on " + s.host) }}
   left: ${{ steps.plan.left }}
-  backup: ${{ vars.backup }}
-  backupHost: ${{ vars.backupHost }}
+  backup: ${{ steps.saved.path }}
+  backupHost: ${{ steps.saved.host }}

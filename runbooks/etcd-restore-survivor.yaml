@@ -34,6 +34,7 @@ inputs:
 with:
   host: ${{ vars.host }}
   member: ${{ vars.member }}
+  otherwise: serves again, but has no new backup
 
 checks:
   - id: survey
@@ -54,23 +55,16 @@ checks:
 
 steps:
   - phase: Fence every member
-    with:
-      host: ${{ old.host }}
   # No old member may run while a new cluster is made from its data. A running one could crash or join the new cluster.
   - id: fence
     forEach: steps.survey.hosts.filter(h, h.reachable && (h.member != "" || h.data == "there"))
     as: old
     steps:
-      - id: stop
-        uses: service.stop
-        undo:
-          - if: old.service == "running"
-            uses: service.start
-            with:
-              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-      - id: disable
-        uses: service.disable
-        undo: service.enable
+      - call: etcd.fence
+        with:
+          host: ${{ old.host }}
+          service: ${{ old.service }}
+          acknowledged: ${{ inputs.acknowledgeUnreachable }}
 
   - phase: Choose the data, and try it on a copy
   - id: left # A stopped etcd releases its files, so the run can now read every database and log.
@@ -87,19 +81,10 @@ steps:
   - set:
       host: '${{ inputs.host == "" ? steps.left.survivor.host : inputs.host }}'
       data: '${{ steps.left.byHost[inputs.host == "" ? steps.left.survivor.host : inputs.host] }}'
-  - set:
-      member: ${{ vars.data.member }}
-      known: ${{ steps.left.whyIndexUnknown == "" }}
-      behind: ${{ steps.left.knownIndex - vars.data.index }}
-      unsure: '${{ vars.data.commit > 0 ? [vars.data.index - vars.data.commit, 0].max() : 0 }}'
   - id: loss
     set:
-      lost: >-
-        ${{ (vars.known ? "" : "an unknown number. " + steps.left.whyIndexUnknown + " Known to be lost: ") +
-        (vars.behind == 0 ? "none that another log shows." :
-        string(vars.behind) + " entries of another log (up to index " + string(steps.left.knownIndex) + ").") +
-        (vars.unsure == 0 ? "" : " The last " + string(vars.unsure) +
-        " entries of its own log were not known to be committed when it stopped, so etcd drops them.") }}
+      member: ${{ vars.data.member }}
+      loss: ${{ steps.left.lossByHost[vars.host] }}
   # The run cannot tell which data is right, and the new cluster can use the data of only one member.
   - name: choose between data that differs
     if: inputs.host == "" && steps.left.differ != ""
@@ -136,16 +121,13 @@ steps:
         ${{ vars.data.term }}.
 
 
-        ${{ steps.left.recommend != 'start' ? '' :
-        'NOTHING NEEDS TO BE LOST. ' + steps.left.because + ' If you restore anyway:' }}
+        ${{ steps.left.needless }}
 
 
-        **Writes that will be lost**: ${{ vars.lost }}
+        **Writes that will be lost**: ${{ vars.loss.text }}
 
 
-        Identity: ${{ inputs.identity }}. The restored members will run on
-        ${{ steps.plan.seats.map(s, s.member + ' on ' + s.host).join(', ') +
-        (steps.plan.left.size() == 0 ? '' : '; no host is left for ' + steps.plan.left.join(', ')) }}.
+        Identity: ${{ inputs.identity }}. The restored members will run on ${{ steps.plan.placement }}.
 
         Hosts that you confirm are off:
         ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
@@ -217,12 +199,7 @@ steps:
             with:
               member: ${{ other.member }}
               keepHost: ${{ other.reachable }}
-      - uses: etcd.backup
-        rescue:
-          - notify:
-              message: >-
-                ${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run
-                etcd-backup.
+      - call: etcd.try-backup
       - id: grow # Each member joins as a learner, because a second voter would block all writes until it has started.
         forEach: steps.plan.seats.filter(s, s.former != vars.member)
         as: seat
@@ -234,12 +211,7 @@ steps:
               backup: false
               stable: ${{ inputs.stable }}
       - uses: etcd.probe.write
-      - uses: etcd.backup
-        rescue:
-          - notify:
-              message: >-
-                ${{ inputs.cluster }} serves again, but has no new backup: ${{ failure.message }} Repair that, then run
-                etcd-backup.
+      - call: etcd.try-backup
       - call: etcd-after-change
   - id: after
     uses: etcd.inspect
@@ -251,9 +223,9 @@ outputs:
   revisionOfSurvivor: ${{ steps.tried.revision }}
   keys: ${{ steps.tried.keys }}
   snapshot: ${{ steps.tried.path }}
-  lost: '${{ vars.known && vars.behind == 0 && vars.unsure == 0 ? "" : "Later writes: " + vars.lost }}'
-  entriesLost: '${{ vars.known ? vars.behind : -1 }}' # -1 if nobody can know the number. `lost` has the reason.
-  entriesDropped: ${{ vars.unsure }}
+  lost: '${{ vars.loss.entries == 0 && vars.loss.dropped == 0 ? "" : "Later writes: " + vars.loss.text }}'
+  entriesLost: ${{ vars.loss.entries }} # -1 if nobody can know the number. `lost` has the reason.
+  entriesDropped: ${{ vars.loss.dropped }}
   notSeen: ${{ steps.left.hosts.map(h, h.member != "" && h.data == "unknown", h.host) }}
   clusterIdBefore: ${{ steps.left.clusterId }}
   clusterId: ${{ steps.after.clusterId }}

@@ -24,10 +24,7 @@ with:
 
 checks:
   - id: before
-    call: etcd.can-spare
-  - call: etcd.can-stop
-    with:
-      hosts: ${{ steps.before.members.sortedBy(m, m.name).map(m, m.host) }}
+    call: etcd.can-stop
 
 steps:
   - phase: Prepare

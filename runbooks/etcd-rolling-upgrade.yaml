@@ -31,10 +31,7 @@ with:
 
 checks:
   - id: before
-    call: etcd.can-spare
-  - call: etcd.can-stop
-    with:
-      hosts: ${{ steps.before.members.sortedBy(m, m.name).map(m, m.host) }}
+    call: etcd.can-stop
   - id: plan
     name: check the change to ${{ inputs.version }}
     uses: etcd.upgrade.check
@@ -49,13 +46,8 @@ steps:
       question: >-
         Change it to ${{ inputs.version }}
         now?${{ steps.plan.kind == 'minor' ? ' After that, only etcd-downgrade leads back.' : '' }}
-  # Every host gets the program first, so that a problem shows while all members still run their version.
-  - name: take a backup and install ${{ inputs.version }} beside the running version
-    parallel:
-      - id: backup
-        uses: etcd.backup
-      - id: stage
-        uses: etcd.binary.stage
+  - id: staged
+    call: etcd.stage-version
   - id: renew # etcd 3.7 panics if its log has entries from 3.5 that are newer than the last raft snapshot.
     if: steps.plan.oldLogs.size() > 0
     uses: etcd.log.renew
@@ -167,5 +159,5 @@ outputs:
   storageVersion: ${{ steps.after.storageVersion }}
   warnings: ${{ steps.ready.warnings }}
   agree: ${{ steps.after.agree }}
-  backup: ${{ steps.backup.path }}
-  backupHost: ${{ steps.backup.host }}
+  backup: ${{ steps.staged.path }}
+  backupHost: ${{ steps.staged.host }}

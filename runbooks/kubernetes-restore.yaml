@@ -31,6 +31,7 @@ inputs:
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   host: ${{ host }}
+  hosts: ${{ steps.before.planes }}
 
 checks:
   - parallel:
@@ -104,14 +105,11 @@ steps:
             inputs.snapshotPath != "" ? inputs.snapshotPath : steps.survey.snapshot.path }}
           survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
       - set:
-          seats: '${{ has(steps.plan.seats) ? steps.plan.seats : [] }}'
-          missing: '${{ has(steps.plan.left) ? steps.plan.left : [] }}'
-      - set:
-          margin: ${{ (vars.seats.size() - 1) / 2 }}
-          bare: ${{ vars.seats.map(s, !(s.host in steps.before.planes), s.host) }}
+          missing: ${{ steps.plan.left }}
+          bare: ${{ steps.plan.seats.map(s, !(s.host in steps.before.planes), s.host) }}
       # The survey has verified the newest backup. A snapshot that must be copied or decrypted is verified later.
       - if: >-
-          vars.way == "snapshot" && vars.seats.exists(s, s.host == inputs.snapshotHost) &&
+          vars.way == "snapshot" && steps.plan.seats.exists(s, s.host == inputs.snapshotHost) &&
           !(inputs.snapshotHost in steps.plan.newPrograms) && !inputs.snapshotPath.endsWith(".age")
         steps:
           - id: named
@@ -130,18 +128,14 @@ steps:
             ${{ steps.survey.summary }}
 
 
-            **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' ? steps.survey.survivor.loses :
-            inputs.snapshotPath == '' ? steps.survey.snapshot.loses :
-            'Everything is lost that was written after the snapshot ' + inputs.snapshotHost + ':' +
-            inputs.snapshotPath + '.' }} Objects that were deleted after the restored state exist again.
+            **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' || inputs.snapshotPath == '' ?
+            steps.survey.losesBy[vars.way] : 'Everything is lost that was written after the snapshot ' +
+            inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }} Objects that were deleted after the restored state
+            exist again.
 
 
-            **The members will be** ${{ vars.seats.map(s, s.member + ' on ' + s.host).join(', ') }}. The margin is
-            ${{ vars.margin }}:
-            ${{ (vars.margin == 0 ? 'etcd stops again if any of them fails.' : 'so many of them may fail.') +
-            (vars.missing.size() == 0 ? '' :
-            ' No host is left for ' + vars.missing.join(', ') + ': add members afterwards (etcd-add-member).') +
-            (vars.bare.size() == 0 ? '' : ' No API server runs on ' + vars.bare.join(', ') + '.') }}
+            **The members will be** ${{ steps.plan.outlook }}${{ vars.bare.size() == 0 ? '' :
+            ' No API server runs on ' + vars.bare.join(', ') + '.' }}
 
 
             **The control plane stops** on ${{ steps.before.planes.join(', ') }} until etcd is back. Pods continue to
@@ -157,24 +151,12 @@ steps:
       # Controllers stop first. With a part of the API servers, they would take nodes for dead and move their pods.
       - id: stopControllers
         if: steps.survey.lost
-        forEach: steps.before.planes
-        as: host
-        maxParallel: 10
-        steps:
-          - name: '${{ host }}: stop controllers and scheduler'
-            uses: kubernetes.stop
-            with: { components: [kube-controller-manager, kube-scheduler] }
-            undo: kubernetes.start
+        call: kubernetes.stop-everywhere
+        with: { what: controllers and scheduler, components: [kube-controller-manager, kube-scheduler] }
       - id: stopServers
         if: steps.survey.lost
-        forEach: steps.before.planes
-        as: host
-        maxParallel: 10
-        steps:
-          - name: '${{ host }}: stop the API server'
-            uses: kubernetes.stop
-            with: { components: [kube-apiserver] }
-            undo: kubernetes.start
+        call: kubernetes.stop-everywhere
+        with: { what: the API server, components: [kube-apiserver] }
       - set: { revision: 0, lostRevisions: 0, lost: '', alarm: '' }
       - id: fromSurvivor
         if: vars.way == "survivor"
@@ -208,13 +190,8 @@ steps:
       - id: running # Kubelets end unknown pods once they reach an API server, so this is the last moment to see them.
         uses: kubernetes.pods
       - id: startServers
-        forEach: steps.before.planes
-        as: host
-        maxParallel: 10
-        steps:
-          - name: '${{ host }}: start the API server'
-            uses: kubernetes.start
-            with: { components: [kube-apiserver] }
+        call: kubernetes.start-everywhere
+        with: { what: the API server, components: [kube-apiserver] }
       - id: ready
         name: the API servers are ready
         gate: kubernetes.inspect
@@ -224,13 +201,8 @@ steps:
           etcd is restored, but not every API server is known to be ready. See its log on the host: crictl logs, or
           /var/log/pods.
       - id: startControllers # Each of them begins with an empty memory.
-        forEach: steps.before.planes
-        as: host
-        maxParallel: 10
-        steps:
-          - name: '${{ host }}: start controllers and scheduler'
-            uses: kubernetes.start
-            with: { components: [kube-controller-manager, kube-scheduler] }
+        call: kubernetes.start-everywhere
+        with: { what: controllers and scheduler, components: [kube-controller-manager, kube-scheduler] }
       - id: kubelets
         forEach: steps.before.kubelets
         as: host

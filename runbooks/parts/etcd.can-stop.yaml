@@ -1,13 +1,17 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-stop
-description: Ends the run if a kubelet runs etcd and the inventory names another service manager.
+description: Checks that a member may stop, and that the run can stop each. Its outputs are those of etcd.inspect.
 inputs:
   cluster: { type: cluster }
-  hosts: { type: list }
+  maxLag: { type: integer }
 checks:
-  - id: services
-    forEach: inputs.hosts
+  - id: before
+    call: etcd.can-spare
+    with:
+      maxLag: ${{ inputs.maxLag }}
+  - id: services # The run ends here if a kubelet runs etcd and the inventory names another service manager.
+    forEach: steps.before.members.sortedBy(m, m.name).map(m, m.host)
     as: host
     maxParallel: 10
     steps:
@@ -15,3 +19,4 @@ checks:
         uses: service.status
         with:
           host: ${{ host }}
+outputs: ${{ steps.before }}

@@ -9,10 +9,12 @@ import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { minorOf } from '../client/versions.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
+import { numberOf } from '../../common/given.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readDisk } from '../../host/inspect/disk.ts'
 import { longestMs, reclaimableBytes } from './fragmentation.ts'
+import { freedText } from './sentences.ts'
 
 /**
  * A defragmentation that is under way has its copy in `db.tmp.*`, which counts as room.
@@ -72,9 +74,15 @@ export const defragment = defineAction({
     afterBytes: z.int().describe('Size of its database afterwards'),
     freedBytes: z.int().describe('The space that was freed on the disk'),
     tookMs: z.int().describe('Duration of the defragmentation'),
+    text: z.string().describe('The freed space and the duration, for people'),
     done: z.boolean().describe('False if there was no space to free, so the member was not defragmented'),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
+  // Tests of runbooks may leave this output out.
+  complete: (given) => ({
+    text: freedText(numberOf(given['freedBytes']), numberOf(given['beforeBytes']), numberOf(given['tookMs'])),
+    ...given,
+  }),
   timeoutMs: 2 * 60 * 60_000,
   disrupts: ({ cluster, member, outage }) => ({ cluster, pauses: { member, outage } }),
   preconditions: [roomForCopy],
@@ -105,7 +113,9 @@ function resultOf(
   done: boolean,
 ) {
   const [beforeBytes, afterBytes] = [before.dbSizeBytes, after.dbSizeBytes]
-  return { member, beforeBytes, afterBytes, freedBytes: Math.max(0, beforeBytes - afterBytes), tookMs, done }
+  const freedBytes = Math.max(0, beforeBytes - afterBytes)
+  const text = freedText(freedBytes, beforeBytes, tookMs)
+  return { member, beforeBytes, afterBytes, freedBytes, tookMs, text, done }
 }
 
 /** Returns true if there is no space to free. Always false before 3.5, where `dbInUseBytes` can be out of date. */

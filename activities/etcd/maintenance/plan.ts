@@ -1,11 +1,13 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
+import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
 import { defaultWorthBytes, reclaimableBytes, worthDefragmenting } from './fragmentation.ts'
 import { quotaAdvice } from './quota-advice.ts'
 import { readQuotaBytes } from './quota.ts'
+import { databaseText } from './sentences.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -41,12 +43,22 @@ export const maintenancePlan = defineAction({
         }),
       )
       .describe('Every member that answers: followers by name, the leader last'),
+    databases: z.array(text).describe('The size and the quota of each database, for people'),
     worthwhile: z.array(text).describe('Names of the members that are worth it, in the same order'),
     noSpace: z.array(text).describe('Members with the alarm NOSPACE'),
     corrupt: z.array(text).describe('Members with the alarm CORRUPT'),
     advice: z.array(text).describe('Advice on quotas, one sentence each'),
   }),
   example: { cluster: 'demo' },
+  // Tests of runbooks may leave this output out.
+  complete: (given) => ({
+    databases: listOf(given['members'])
+      .map(fieldsOf)
+      .map(({ name, dbSizeBytes, quotaBytes }) =>
+        databaseText(textOf(name), numberOf(dbSizeBytes), numberOf(quotaBytes)),
+      ),
+    ...given,
+  }),
   run: async ({ cluster: name, atLeastBytes }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const options = { signal: context.signal }
@@ -76,6 +88,7 @@ export const maintenancePlan = defineAction({
     )
     return {
       members,
+      databases: members.map((each) => databaseText(each.name, each.dbSizeBytes, each.quotaBytes)),
       noSpace,
       corrupt: raised('CORRUPT'),
       worthwhile: members.filter(({ worth }) => worth).map((member) => member.name),

@@ -6,13 +6,14 @@ import { initialClusterText } from '../config/member-settings.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
 import { hostsOf } from '../client/pool.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { fieldsOf, listOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { refuseStaticPod } from '../managers/static-pod.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { canRestore } from './can-restore.ts'
-import { fieldsOf } from './survey-view.ts'
+import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-script.ts'
 
 export const recoverPlan = defineAction({
@@ -50,19 +51,28 @@ export const recoverPlan = defineAction({
       .array(z.string())
       .describe('Spares among them that must first get the version of their model'),
     left: z.array(z.string()).describe('Members that get no host, to be added again later'),
+    placement: z.string().describe('Where each member will run, and which get no host, as a clause'),
+    outlook: z
+      .string()
+      .describe('Where each member will run, and then as sentences how many may fail and which get no host'),
     initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
     token: z.string().describe('The initial cluster token, unique to this run'),
     at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
   }),
   example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
   // Tests of runbooks may leave these outputs out.
-  complete: ({ seats, ...given }) => ({
-    newPrograms: [],
-    ...given,
-    ...(Array.isArray(seats) && {
-      seats: seats.map(fieldsOf).map((seat) => ({ former: seat['member'] ?? '', ...seat })),
-    }),
-  }),
+  complete: (given) => {
+    const seats = listOf(given['seats']).map(fieldsOf)
+    const left = listOf(given['left']).map(textOf)
+    const placed = seats.map((seat) => ({ member: textOf(seat['member']), host: textOf(seat['host']) }))
+    return {
+      newPrograms: [],
+      left,
+      ...placementSentences(placed, left),
+      ...given,
+      seats: seats.map((seat) => ({ former: seat['member'] ?? '', ...seat })),
+    }
+  },
   timeoutMs: 10 * 60_000,
   run: async ({ cluster: name, acknowledgeUnreachable: acknowledged, ...source }, context) => {
     const cluster = clusterNamed(context.inventory, name)
@@ -100,6 +110,7 @@ export const recoverPlan = defineAction({
     return {
       seats,
       left,
+      ...placementSentences(seats, left),
       newPrograms,
       hosts: seats.map(({ host }) => host),
       initialCluster: initialClusterText(Object.fromEntries(peers)),

@@ -2,6 +2,7 @@ import type { BackupView } from '../backup/view.ts'
 import { quorumOf } from '../inspect/serving.ts'
 import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { adviceWhileServing, isStartable, recommended, runs } from './recommend.ts'
+import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 import type { RecoveryWay, HostView, RecoverySurvey } from './survey-view.ts'
 
 interface Found {
@@ -59,6 +60,9 @@ export function judgeSurvey(found: Found): RecoverySurvey {
     knownRevision,
     knownIndex,
     ...unknowns,
+    lossByHost: Object.fromEntries(
+      hosts.map((host) => [host.host, survivorLoss(host, { knownIndex, ...unknowns })]),
+    ),
     startable: members.filter(isStartable).map(({ host }) => host),
     owner: mostCommon(hosts.map(({ owner }) => owner).filter(Boolean)),
     byHost: Object.fromEntries(hosts.map((host) => [host.host, host])),
@@ -70,9 +74,11 @@ export function judgeSurvey(found: Found): RecoverySurvey {
     rejected: rejectedBefore(found.newestBackup, found.backups),
     survivor,
     snapshot,
+    losesBy: losesByWay(survivor.loses, snapshot.loses),
     mendFirst: expired || advice.mendFirst,
     recommend,
     because,
+    needless: needlessRestore(recommend, because),
     unknown: [...found.unknown],
     summary: summaryOf({ ...found, survivor, snapshot, recommend, because }),
   }

@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import type { Json } from '../../../dsl/program/program.ts'
+import type { Values } from '../../../dsl/util/json.ts'
+import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { yesNoUnknown } from '../inspect/inspection.ts'
 import { backupView } from '../backup/view.ts'
+import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -88,12 +91,23 @@ export const survey = z.strictObject({
   whyIndexUnknown: text.describe(
     'Why entries above `knownIndex` may have been acknowledged, as a sentence; "" if it is proven that none was',
   ),
+  lossByHost: z
+    .record(
+      text,
+      z.strictObject({
+        text: text.describe('The writes that would be lost, as the end of a sentence and further ones'),
+        entries: whole.describe('How many entries only other logs have; -1 if nobody can know that'),
+        dropped: whole.describe('How many entries of its own log are not known to be committed'),
+      }),
+    )
+    .describe('What a new cluster from the data of each host would lose'),
   startable: z.array(text).describe('Hosts of members whose stopped etcd has its data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
   newestBackup: backupView.describe('The newest sound backup; its path is "" if there is none'),
   rejected: z.array(text).describe('Why each later backup cannot be used, one sentence each'),
   survivor: choice.describe('Making a new cluster from the most advanced data directory'),
   snapshot: choice.describe('Restoring the newest sound backup'),
+  losesBy: z.record(text, text).describe('The `loses` of each way by its name; "" for "start"'),
   mendFirst: text.describe(
     'What to repair so that the members serve again with their data, as a sentence; "" if nothing was found',
   ),
@@ -101,28 +115,33 @@ export const survey = z.strictObject({
     .enum(['start', 'survivor', 'snapshot', 'none'])
     .describe('"start": enough members have their data, and only have to be started'),
   because: text.describe('The reason for the recommendation, as a sentence'),
+  needless: text.describe('A warning for whoever restores although a start would do; "" otherwise'),
   unknown: z.array(text).describe('The checks that failed, with the reason, one sentence each'),
   summary: text.describe('A summary for the person who decides, in lines'),
 })
 
 export const useWorkingCluster = 'Use a runbook for a working cluster, such as etcd-replace-member.'
 
-type Fields = Readonly<Record<string, Json>>
-
-/** Returns the fields of an object in a test's answer, or none. */
-export const fieldsOf = (value: Json | undefined): Fields => (isFields(value) ? value : {})
-
-const isFields = (value: Json | undefined): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** Adds the outputs that tests of runbooks may leave out. */
-export function completeSurvey(given: Fields): Json {
-  const hosts = (Array.isArray(given['hosts']) ? given['hosts'] : []).map(fieldsOf)
+export function completeSurvey(given: Values): Json {
+  const hosts = listOf(given['hosts']).map(fieldsOf)
   const startable = hosts.filter(
     (host) => host['member'] !== '' && host['readable'] === true && host['clusterId'] === given['clusterId'],
   )
   const works = given['lost'] === false
+  const losesOf = (way: string) => textOf(fieldsOf(given[way])['loses'])
+  const logs = {
+    knownIndex: numberOf(given['knownIndex']),
+    whyIndexUnknown: textOf(given['whyIndexUnknown']),
+  }
+  const losses = Object.entries(fieldsOf(given['byHost'])).map(([name, host]) => {
+    const { index, commit } = fieldsOf(host)
+    return [name, survivorLoss({ index: numberOf(index), commit: numberOf(commit) }, logs)] as const
+  })
   return {
+    lossByHost: Object.fromEntries(losses),
+    losesBy: losesByWay(losesOf('survivor'), losesOf('snapshot')),
+    needless: needlessRestore(textOf(given['recommend']), textOf(given['because'])),
     rejected: [],
     differ: '',
     mendFirst: '',
@@ -132,6 +151,7 @@ export function completeSurvey(given: Fields): Json {
     instead: works ? useWorkingCluster : '',
     startable: startable.map((host) => host['host'] ?? ''),
     ...given,
+    ...('hosts' in given && { hosts: hosts.map((host) => ({ service: 'unknown', ...host })) }),
     survivor: { host: '', ...fieldsOf(given['survivor']) },
     snapshot: { host: '', path: '', ...fieldsOf(given['snapshot']) },
   }

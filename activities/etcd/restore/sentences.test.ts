@@ -1,0 +1,54 @@
+import { expect, test } from '@jest/globals'
+import { needlessRestore, placementSentences, survivorLoss } from './sentences.ts'
+
+test.each([
+  [
+    ['a', 'b', 'c'],
+    [],
+    'a on ha, b on hb, c on hc',
+    'a on ha, b on hb, c on hc. The margin is 1: so many of them may fail.',
+  ],
+  [['a'], [], 'a on ha', 'a on ha. The margin is 0: etcd stops again if any of them fails.'],
+  [
+    ['a', 'b'],
+    ['c', 'd'],
+    'a on ha, b on hb; no host is left for c, d',
+    'a on ha, b on hb. The margin is 0: etcd stops again if any of them fails. No host is left for c, d: add members afterwards (etcd-add-member).',
+  ],
+])('the placement of %j without %j', (members, left, placement, outlook) => {
+  const seats = members.map((member) => ({ member, host: `h${member}` }))
+  expect(placementSentences(seats, left)).toEqual({ placement, outlook })
+})
+
+test.each([
+  ['start', 'NOTHING NEEDS TO BE LOST. Why. If you restore anyway:'],
+  ['survivor', ''],
+  ['snapshot', ''],
+  ['none', ''],
+])('the warning of a restore if %s is recommended', (recommend, warning) => {
+  expect(needlessRestore(recommend, 'Why.')).toBe(warning)
+})
+
+const drops = 'entries of its own log were not known to be committed when it stopped, so etcd drops them.'
+
+test.each([
+  [50, 50, '', 0, 0, 'none that another log shows.'],
+  [50, 0, '', 0, 0, 'none that another log shows.'],
+  [40, 45, '', 10, 0, '10 entries of another log (up to index 50).'],
+  [50, 47, '', 0, 3, `none that another log shows. The last 3 ${drops}`],
+  [50, 50, 'Why.', -1, 0, 'an unknown number. Why. Known to be lost: none that another log shows.'],
+  [
+    40,
+    38,
+    'Why.',
+    -1,
+    2,
+    `an unknown number. Why. Known to be lost: 10 entries of another log (up to index 50). The last 2 ${drops}`,
+  ],
+])(
+  'the loss with a log up to %i of 50, committed up to %i, and the doubt %j',
+  (index, commit, why, entries, dropped, text) => {
+    const loss = survivorLoss({ index, commit }, { knownIndex: 50, whyIndexUnknown: why })
+    expect(loss).toEqual({ text, entries, dropped })
+  },
+)
