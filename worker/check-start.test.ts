@@ -226,6 +226,6 @@ test('the refusal names the first step, and at most five reasons', async () => {
   const { refusal } = await start('', onAll, {
     names: ['web1', ...Array.from({ length: 9 }, (_, at) => `x${at}`)],
   })
-  expect(refusal).toMatchObject({ step: 'forEach-1[x0]/uses-1', summary: 'x0: run a command' })
+  expect(refusal).toMatchObject({ step: 'forEach-1[x0]/uses-1', summary: 'x0: run a command: x' })
   expect(refusal?.why.match(/has no host/g)).toHaveLength(5)
 })

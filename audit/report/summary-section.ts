@@ -60,6 +60,8 @@ export function summarySection(report: Report): Section {
 }
 
 function factsOf({ answer, cluster, recovery }: Report): readonly (readonly [string, Text])[] {
+  if ([answer.cluster, answer.availability, cluster, recovery].every((one) => one === undefined))
+    return [['Losses', items(answer.lost)]]
   if (recovery === undefined)
     return [
       ['Losses', items(answer.lost) || own('none on record')],

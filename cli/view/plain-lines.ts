@@ -12,15 +12,24 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
   // `-` stands for a state without a line.
   const shown = new Set<string>(['-'])
   const isNew = (key: string): boolean => !shown.has(key) && shown.add(key).size > 0
+  let above: readonly StepView[] = []
+  /** Items take turns when they run at the same time, so the heading of one is repeated after lines of another. */
+  const headings = (around: readonly StepView[]): readonly StepView[] => {
+    const first = around.findIndex(({ step }, index) => step !== above[index]?.step)
+    above = around
+    return first < 0 ? [] : around.slice(first).map(asHeading)
+  }
   return (run, options) => {
     const [head = '', ...frame] = renderView({ ...run, ...withoutSteps(run) }, options)
     const steps = shownOfRun(run.status?.view.steps ?? [])
+    const loops = loopsAround(steps)
     return [
       ...(isNew('head') ? [head] : []),
       ...steps
         .filter((step) => isNew(stateOf(step, options.now)))
         .toSorted(byTime)
-        .map((step) => stepLine(isPhase(step) ? asHeading(step) : step, '', options)),
+        .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
+        .map((step) => stepLine(step, '', options)),
       ...(isNew(situationOf(run, options)) ? frame.slice(1) : []),
     ]
   }
@@ -30,6 +39,24 @@ const LONG_MS = 3_000
 
 /** No id has a dash, so only the compiler makes such a path. */
 const isPhase = ({ step }: StepView): boolean => /(^|\/)phase-\d+$/.test(step)
+
+const isItem = ({ step, folded }: StepView): boolean => step.endsWith(']') && folded === undefined
+
+/** For each line, the items that it is in and their loops, the outermost first. */
+function loopsAround(steps: readonly StepView[]): ReadonlyMap<StepView, readonly StepView[]> {
+  const outer: StepView[] = []
+  return new Map(
+    steps.map((step) => {
+      while ((outer.at(-1)?.depth ?? -1) >= step.depth) outer.pop()
+      outer.push(step)
+      const around = outer.filter((one, index) => {
+        const inner = outer[index + 1]
+        return inner !== undefined && (isItem(one) || isItem(inner) || inner.folded !== undefined)
+      })
+      return [step, around]
+    }),
+  )
+}
 
 const asHeading = ({ step, summary, depth }: StepView): StepView => ({
   step,
@@ -54,6 +81,7 @@ function stateOf(view: StepView, now: number): string {
   const { step, status, startedMs, endedMs, folded } = view
   if (status === 'pending') return '-'
   if (isPhase(view)) return status === 'notNeeded' ? '-' : step
+  if (isItem(view) && status === 'done') return '-'
   if (folded !== undefined) return `${step} ${Math.floor(folded / 100)}`
   if (status !== 'running') return `${step} ${status} ${endedMs ?? ''}`
   return startedMs !== undefined && now - startedMs > LONG_MS ? `${step} running` : '-'

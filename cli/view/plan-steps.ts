@@ -87,8 +87,8 @@ type LineOfFile = { readonly line: string; readonly isWhole?: true }
 const differenceOf = (change: PlannedChange): readonly LineOfFile[] =>
   change.kind === 'edit' ? change.difference.map((line) => ({ line: line.replace(/[\s\p{C}]/gu, ' ') })) : []
 
-function scriptOf(change: PlannedChange, { action }: PlannedStep): readonly LineOfFile[] {
-  const lines = change.kind === 'command' ? withScriptLines(change.argv, action).lines : []
+function scriptOf(change: PlannedChange, step: PlannedStep): readonly LineOfFile[] {
+  const lines = change.kind === 'command' ? withScriptLines(change.argv, step).lines : []
   return lines.map((line) => ({ line: line.replace(/[\s\p{C}]/gu, ' '), isWhole: true }))
 }
 
@@ -96,10 +96,10 @@ function gateText({ stableMs = 0, timeoutMs }: NonNullable<PlannedStep['gate']>)
   return `waits at most ${elapsed(timeoutMs)}${stableMs > 0 ? `; it must hold for ${elapsed(stableMs)}` : ''}`
 }
 
-function changeText(change: PlannedChange, { action }: PlannedStep): string {
+function changeText(change: PlannedChange, step: PlannedStep): string {
   switch (change.kind) {
     case 'command':
-      return `${change.host}$ ${withScriptLines(change.argv, action).command}${change.stdinBytes > 0 ? ` < ${change.stdinBytes} bytes` : ''}`
+      return `${change.host}$ ${withScriptLines(change.argv, step).command}${stdinText(change.stdinBytes, step)}`
     case 'call':
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':
@@ -109,4 +109,10 @@ function changeText(change: PlannedChange, { action }: PlannedStep): string {
     case 'transfer':
       return `to ${change.host}: ${change.what}`
   }
+}
+
+/** The variables of a user's command go through stdin too, and are shown before it. */
+function stdinText(sent: number, { action, with: { stdin = '' } = {} }: PlannedStep): string {
+  const bytes = action?.startsWith('host.run.') && typeof stdin === 'string' ? Buffer.byteLength(stdin) : sent
+  return bytes > 0 ? ` < ${bytes} bytes` : ''
 }

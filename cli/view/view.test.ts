@@ -287,6 +287,29 @@ describe('a run as lines of a log', () => {
     expect(lines(snapshot({ phase: 'running', steps: ended }), options)).toEqual([])
   })
 
+  test('has each step below its item, also when items take turns', () => {
+    const done = (item: string, id: string, endedMs: number) =>
+      step(`${id} ${item}`, 'done', { step: `all[${item}]/${id}`, startedMs: 0, endedMs, depth: 2 })
+    const steps = [
+      step('for each', 'running', { step: 'all' }),
+      step('a', 'done', { step: 'all[a]', depth: 1 }),
+      done('a', 'stop', 100),
+      done('a', 'start', 300),
+      step('b', 'running', { step: 'all[b]', depth: 1 }),
+      done('b', 'stop', 200),
+    ]
+    const [, ...lines] = lineWriter()(snapshot({ phase: 'running', steps }), options)
+    expect(lines.map((line) => line.replace(/ +0\.\d s$/, ''))).toEqual([
+      '  ● for each',
+      '    ● a',
+      '      ✔ stop a',
+      '    ● b',
+      '      ✔ stop b',
+      '    ● a',
+      '      ✔ start a',
+    ])
+  })
+
   test('says each thing once', () => {
     const lines = lineWriter()
     expect(lines(running, options)).toEqual([

@@ -58,7 +58,11 @@ function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): voi
   if (pattern !== undefined && type !== 'string') reject('pattern', 'Only a string can have a "pattern".')
   if (source.required === true && source.default !== undefined)
     reject('required', 'An input with a default is optional. Remove "required" or "default".')
-  if (type === 'secret' && source.default !== undefined) reject('default', 'A secret cannot have a default.')
+  if (type === 'secret' && source.default !== undefined)
+    reject(
+      'default',
+      'A secret cannot have a default. Write a reference that is always the same into the step.',
+    )
   const message = pattern === undefined ? undefined : patternProblem(pattern)
   if (message !== undefined)
     complain(compiler, childOf(node, 'pattern')?.range ?? node.range, { code: 'PATTERN', message })

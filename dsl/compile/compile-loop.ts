@@ -44,6 +44,7 @@ export function forEachBody(context: CompileContext, source: StepSource['forEach
     key: innerKey,
     forEach,
     maxParallel: maxParallelSteps,
+    ofBatch: true,
   }
   return { fields: { ...loop, as, batch, steps: [ofBatch] }, scope: after, changes }
 }

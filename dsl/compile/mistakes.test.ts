@@ -48,6 +48,7 @@ test.each([
   [when('inputs.n is defined'), 'Write has(x.field)'],
   [when('inputs.cluster | length > 0'), 'There are no filters'],
   [when('inputs.cluster.length > 0'), 'Write x.size().'],
+  [when('has(inventory.hosts[inputs.cluster].vars.port)'), "write 'NAME' in MAP"],
   [when('inputs.n = 1'), 'Write == to compare.'],
   [when('dry'), 'Write inputs.dry.'],
   [when('inputs.dry == True'), 'Write true.'],

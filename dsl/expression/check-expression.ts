@@ -202,6 +202,12 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
     case 'no_such_overload':
       return { code: 'EXPRESSION_TYPE', ...operatorComplaint(readableNames(error.summary)) }
     default: {
+      if (error.summary.startsWith('has() invalid argument'))
+        return {
+          code: 'EXPRESSION_TYPE',
+          message: 'has() takes only names with dots between them, such as has(a.b.c).',
+          hint: `After [ ] or a call, write 'NAME' in MAP: 'port' in inventory.hosts[server].vars.`,
+        }
       const isLength = known?.op === '.' && known.args[1] === 'length'
       const message = `${readableNames(error.summary).replace(/\.$/, '')}.`
       return { code: 'EXPRESSION_TYPE', message, hint: isLength ? cureForFunction('length') : undefined }

@@ -71,10 +71,10 @@ function kindOf({ actions }: Program, step: Step): string {
   }
 }
 
-function loopText({ as, forEach, until, batch, atMost, maxParallel }: ForEachStep): string {
+function loopText({ as, forEach, until, batch, ofBatch, atMost, maxParallel }: ForEachStep): string {
   if (until) return ` · until ${expressionCode(until)}`
   if (batch) return ` · ${codeOf(batch)} at a time of ${expressionCode(forEach)}`
-  if (forEach.source === `_${as}`) return ' · all of the batch at the same time'
+  if (ofBatch) return ' · all of the batch at the same time'
   const most = atMost ? codeOf(atMost) : maxParallel
   return ` · for each ${code(as)} of ${expressionCode(forEach)}, ${most === undefined ? 'one after another' : `${most} at a time`}`
 }

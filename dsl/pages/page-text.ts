@@ -68,7 +68,8 @@ export function titleOf(step: Step, actions: Program['actions'], of: (template: 
       return text(`set ${Object.keys(step.set).join(', ')}`)
     case 'forEach':
       if (step.until) return text(`repeat, at most ${step.forEach.source.split(',').length} times`)
-      return text(step.batch ? 'in batches' : `for each ${step.as}`)
+      if (step.batch) return `${text(`for each ${step.as.slice(1)}, in batches of`)} ${of(step.batch)}`
+      return text(`for each ${step.as}`)
     case 'end':
       return `end: ${of(step.message)}`
     case 'parallel':

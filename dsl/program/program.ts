@@ -131,6 +131,8 @@ export interface ForEachStep extends StepBase {
   readonly atMost?: Template
   /** The items of the loop are lists of so many items of `forEach`. */
   readonly batch?: Template
+  /** This loop goes through the items of one batch of the loop around it. */
+  readonly ofBatch?: true
   /** The loop ends with the first iteration after which this is true. Later steps read the outputs of that one. */
   readonly until?: Expression
   readonly steps: readonly Step[]

@@ -1,3 +1,5 @@
+import type { Step as ProgramStep } from './program.ts'
+
 /** The fields of a planned step that decide whether people see it. */
 interface Planned {
   readonly step: string
@@ -18,6 +20,10 @@ export const groupKinds: ReadonlySet<string> = new Set([
   'rescue',
   'always',
 ])
+
+/** True for a step that people see as a group, and not at all unless it has a name. */
+export const isPlainGroup = (step: ProgramStep): boolean =>
+  step.kind === 'steps' || 'part' in step || 'ofBatch' in step
 
 /**
  * Returns the steps of a plan that apply. It leaves out steps that are not needed, together with their `rescue`, steps

@@ -10,5 +10,11 @@ test.each([
   ['my.action', ['sh', '-c', 'a b'], "sh -c 'a b'", []],
   ['service.stop', ['sh', '-c', 'a\nb', 'stop'], 'stop (script, 2 lines)', []],
 ])('%s runs %j', (action, argv, command, lines) => {
-  expect(withScriptLines(argv, action)).toEqual({ command, lines })
+  expect(withScriptLines(argv, { action })).toEqual({ command, lines })
+})
+
+test("a user's command has its variables before it, and a secret as its reference", () => {
+  const input = { env: { NODE: 'a b' }, secrets: { TOKEN: 'env:CLOUD' } }
+  const { command } = withScriptLines(['drain'], { action: 'host.run.change', with: input })
+  expect(command).toBe("NODE='a b' TOKEN=env:CLOUD drain")
 })

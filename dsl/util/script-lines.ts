@@ -1,18 +1,23 @@
 import { argvText, isScript } from './argv-text.ts'
+import { recordOf, type Values } from './json.ts'
 
 /**
- * Formats a command for a plan, with the lines of the scripts that people wrote. Quorate's own scripts are shown by
- * the name that follows them.
+ * Formats a command for a plan, with the variables and the lines of the scripts that people wrote. A secret is shown as
+ * its reference, and Quorate's own scripts by the name that follows them.
  */
 export function withScriptLines(
   argv: readonly string[],
-  action = '',
+  { action = '', with: input = {} }: { readonly action?: string; readonly with?: Values },
 ): { readonly command: string; readonly lines: readonly string[] } {
+  const isOwn = action.startsWith('host.run.')
+  const variables = Object.entries(isOwn ? { ...recordOf(input['env']), ...recordOf(input['secrets']) } : {})
   const isNamed = (at: number) => argv[at - 2] === 'sh' && argv[at - 1] === '-c' && at < argv.length - 1
-  const isShown = (word: string, at: number) =>
-    isScript(word) && (action.startsWith('host.run.') || !isNamed(at))
+  const isShown = (word: string, at: number) => isScript(word) && (isOwn || !isNamed(at))
   return {
-    command: argvText(argv.map((word, at) => (isShown(word, at) ? '(the text below)' : word))),
+    command: [
+      ...variables.map(([name, value]) => `${name}=${argvText([String(value)])}`),
+      argvText(argv.map((word, at) => (isShown(word, at) ? '(the text below)' : word))),
+    ].join(' '),
     lines: argv.filter(isShown).flatMap((script) => script.trimEnd().split(/\r?\n/)),
   }
 }

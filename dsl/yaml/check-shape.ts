@@ -189,6 +189,8 @@ const withoutQuotes = 'Write it without quotes.'
 /** Suggests to remove the quotes if the value would then have the expected type. */
 function unquoted(given: unknown, expected: string): string | undefined {
   if (typeof given !== 'string') return undefined
+  if (given.includes('${{') && expected !== 'array' && expected !== 'object')
+    return 'An expression cannot stand here. Write the value itself.'
   if (expected === 'boolean' && cureForBool(given) !== undefined) return cureForBool(given)
   const pattern = expected === 'boolean' ? /^(true|false)$/i : /^-?\d+$/
   const isTyped = ['number', 'int', 'integer', 'boolean'].includes(expected)

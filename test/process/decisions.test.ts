@@ -249,7 +249,7 @@ campaignTest(
       for (const who of ['ada', 'grace']) expect((await quorate(who, 'approve', id)).code).toBe(0)
       await untilAsked(id, 'swap')
       expect((await quorate('ada', 'show', id)).out).toMatch(/quorate confirm \w+ .*with --type h\d/)
-      expect((await quorate('ada', 'confirm', id)).err).toMatch(/To confirm this, send/)
+      expect((await quorate('ada', 'confirm', id)).err).toMatch(/To confirm this, add --type/)
       expect((await quorate('eve', 'confirm', id, '--type', host)).err).toMatch(/for the role operator/)
       expect((await quorate('ada', 'confirm', id, '--type', host)).code).toBe(0)
       return runOf(id).result()

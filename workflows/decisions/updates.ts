@@ -214,14 +214,21 @@ function whyUnbound(
   return `A signed "${name}" needs the fields "ask" and "hash". Their values are in the status of the run.`
 }
 
-function whyNotBy(name: UpdateName, run: Decidable, { by, typed }: UpdateArgument): string | undefined {
+function whyNotBy(name: UpdateName, run: Decidable, { by, typed, door }: UpdateArgument): string | undefined {
   const { policy, requester, waiting } = run
   const approval = waiting?.approval
   const refused = whyNotAllowed({ decision: name, by, policy, requester, ...(approval ? { approval } : {}) })
   if (refused !== undefined || name !== 'confirm' || approval?.typed === undefined) return refused
   if (typed?.trim() === approval.typed) return undefined
   const instead = typed === undefined ? '' : ` You typed ${JSON.stringify(typed)}.`
-  return `To confirm this, send {"typed": ${JSON.stringify(approval.typed)}}.${instead}`
+  const text = JSON.stringify(approval.typed)
+  const how =
+    door === 'cli'
+      ? `add --type ${text}`
+      : door?.startsWith('chat:')
+        ? `add type=${text}`
+        : `send {"typed": ${text}}`
+  return `To confirm this, ${how}.${instead}`
 }
 
 function whyOther({ failure, ask }: Waiting, argument: UpdateArgument): string | undefined {

@@ -1,4 +1,4 @@
-import { render } from '../../dsl/expression/expression.ts'
+import { readsByTemplate, render } from '../../dsl/expression/expression.ts'
 import { selectableIn } from '../../dsl/inventory/inventory-facts.ts'
 import type { InputSpecs } from '../../dsl/program/input-names.ts'
 import { type CheckedInputs, checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
@@ -7,7 +7,7 @@ import { StepFailure } from './failure.ts'
 import type { Scope } from './scope.ts'
 import type { StepContext } from './step-context.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { mapValues, type Values } from '../../dsl/util/json.ts'
+import { recordOf, type Values } from '../../dsl/util/json.ts'
 
 /** The context for the steps of a called runbook before it starts, with the inputs that are known by then. */
 export function foreseenCallee(step: CallStep, context: StepContext): StepContext {
@@ -50,11 +50,21 @@ export function outputsOf(
   callee: StepContext,
 ): { readonly output: Json; readonly note?: string } {
   const templates = step.output ? { whole: step.output } : step.outputs
+  const leftOut = Object.entries(templates).filter(([, template]) => isLeftOut(template, callee.scope))
   const { values, problem } = renderAll(templates, callee)
-  const { ended } = callee.scope
-  const all = ended === undefined ? values : { ...mapValues(templates, () => null), ...values }
-  const note = ended ?? problem
+  const all = { ...Object.fromEntries(leftOut.map(([name]) => [name, null])), ...values }
+  const note = Object.keys(all).length < Object.keys(templates).length ? problem : callee.scope.ended
   return { output: step.output ? (all['whole'] ?? null) : all, ...(note !== undefined && { note }) }
+}
+
+/** True if an output reads a step or a variable that an `end` has left out. */
+export function isLeftOut(output: Template, scope: Scope): boolean {
+  if (scope.ended === undefined) return false
+  const values = scope.values()
+  return readsByTemplate(output).some((read) => {
+    const [root = '', name = ''] = read.split('.')
+    return (root === 'steps' || root === 'vars') && !Object.hasOwn(recordOf(values[root]), name)
+  })
 }
 
 function calleeContext({ quorum }: CallStep, context: StepContext, inputs: Values): StepContext {

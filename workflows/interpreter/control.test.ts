@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { catalogue } from '../../activities/catalogue.ts'
 import { compileRunbook } from '../../dsl/compile/compile.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { Cut, type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import type { RunState } from '../contract/ports.ts'
@@ -49,7 +50,10 @@ async function plan(rest: string, output: Json = {}) {
     report: () => undefined,
   }
   const { steps, verdict } = await makePlan({ program: programOf(rest), given, ports })
-  return { verdict, happens: Object.fromEntries(steps.map((step) => [step.step, step.happens])) }
+  const lines = shownSteps(steps).map(({ depth, summary, said }) =>
+    [' '.repeat(depth) + summary, said].filter(Boolean).join(' / '),
+  )
+  return { verdict, lines, happens: Object.fromEntries(steps.map((step) => [step.step, step.happens])) }
 }
 
 const checked = `checks: [{ id: look, uses: etcd.inspect, else: Not now }]
@@ -182,4 +186,25 @@ test('a timeout may come from an input', async () => {
   - { uses: etcd.backup, timeout: '\${{ inputs.n * 1000 }}' }
   - { gate: etcd.inspect, until: true, timeout: '\${{ inputs.n * 2000 }}' }`)
   expect(world.calls.map(({ gate, timeoutMs }) => gate?.timeoutMs ?? timeoutMs)).toEqual([2000, 4000])
+})
+
+test('a plan names batches, the pace of a loop, commands and questions', async () => {
+  const steps =
+    "[{ uses: host.run.change, with: { host: '${{ h }}', run: [/bin/ctl, stop, '${{ h }}', now, really] } }]"
+  const { lines } = await plan(`steps:
+  - { forEach: [a, b, c], as: h, batch: '\${{ inputs.n }}', steps: ${steps} }
+  - { forEach: [a, b, c], as: h, maxParallel: 2, steps: [{ wait: 1s }] }
+  - ask: { message: Which one? }`)
+  expect(lines.slice(0, 4)).toEqual([
+    'for each h, in batches of 2',
+    ' batch 1',
+    '  a',
+    '   a: run a command: ctl stop a now …',
+  ])
+  expect(lines).toEqual(expect.arrayContaining(['for each h / 2 at a time', 'question: Which one?']))
+})
+
+test('an end does not hide that an output cannot be computed', async () => {
+  const { end } = await run("steps: [{ end: enough }]\noutputs: { n: '${{ 1 / (inputs.n - 2) }}' }")
+  expect(end).toMatchObject({ kind: 'failed', failure: { summary: 'outputs' } })
 })

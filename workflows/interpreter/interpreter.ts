@@ -1,6 +1,7 @@
 import { render } from '../../dsl/expression/expression.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { Backward } from './backward.ts'
+import { isLeftOut } from './callee.ts'
 import { RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
 import { tooLongAtStart } from './loop-limits.ts'
@@ -90,7 +91,7 @@ function endWithOutputs(program: Program, scope: Scope, forward: Forward): RunEn
       outputs[name] = render(template, scope.values())
     } catch (error) {
       outputs[name] = null
-      if (ended !== undefined) continue
+      if (isLeftOut(template, scope)) continue
       const message = `every step is done, but the output "${name}" cannot be evaluated: ${messageOf(error)}`
       const failure = { kind: 'failed', message, step: '', summary: 'outputs' } as const
       return { kind: 'failed', failure, tally: forward.tally() }

@@ -1,4 +1,5 @@
 import type { Step } from '../../dsl/program/program.ts'
+import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import { foreseenCallee } from './callee.ts'
 import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
@@ -115,7 +116,7 @@ export class Outline {
     return steps.map((step) => {
       const context = contextOf(step, parent)
       const node = this.#node(context.path, this.#summarise(step, context), depth, place)
-      if (step.name === undefined && (['steps', 'parallel', 'set'].includes(step.kind) || 'part' in step))
+      if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context
       if ('steps' in step) node.children = this.#nodesOf(step.steps, body, depth + 1, place)

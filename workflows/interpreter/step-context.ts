@@ -92,7 +92,7 @@ export type Iteration<Context = StepContext> = Context & { readonly label: strin
 /** One context for each iteration. Labels are unique, and made from the items' names where they have one. */
 export function iterations<Context extends StepContext>(
   items: readonly Json[],
-  as: string,
+  { as, batch }: ForEachStep,
   context: Context,
   scopeOf: () => Scope = () => context.scope,
 ): readonly Iteration<Context>[] {
@@ -100,7 +100,14 @@ export function iterations<Context extends StepContext>(
   const times = (context.times ?? 1) * items.length
   return items.map((item, index) => {
     const label = unique(labelOf(item, index), taken)
-    return { ...context, path: `${context.path}[${label}]`, scope: scopeOf().with(as, item), label, times }
+    const path = `${context.path}[${label}]`
+    return {
+      ...context,
+      path,
+      scope: scopeOf().with(as, item),
+      label: batch ? `batch ${label}` : label,
+      times,
+    }
   })
 }
 

@@ -1,6 +1,7 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { titleOf } from '../../dsl/pages/page-text.ts'
 import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
+import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
 import { isJsonList, isJsonMap, type Values } from '../../dsl/util/json.ts'
@@ -40,9 +41,29 @@ function titled(step: Step, actions: Actions, values: Values): string {
   const title = titleOf(step, actions, (template) => renderText(template, values))
   if (step.name !== undefined) return title
   if (step.kind === 'assert') return `${title} ${lastOf(step.key)}`
-  if (step.kind === 'notify') return `${title}: ${renderText(step.message, values)}`
+  if (step.kind === 'uses' && step.uses.startsWith('host.run.'))
+    return [title, commandOf(step, values)].filter(Boolean).join(': ')
+  if (step.kind === 'notify' || step.kind === 'ask') return `${title}: ${renderText(step.message, values)}`
   if (step.kind === 'wait') return waitSummary(step, values)
   return step.kind === 'steps' ? lastOf(step.key) : title
+}
+
+/** The first words of a command, or of a script of one line. */
+function commandOf({ with: { run } }: UsesStep, values: Values): string {
+  const given =
+    run?.kind === 'literal'
+      ? run.value
+      : run?.kind === 'list'
+        ? run.items.map((item) => renderText(item, values))
+        : []
+  const isLine = typeof given === 'string' && !isScript(given)
+  const [program = '', ...words] = isJsonList(given)
+    ? given.map(asText)
+    : isLine
+      ? given.trim().split(/ +/)
+      : []
+  const first = words.slice(0, 3).filter((word) => !isScript(word))
+  return [program.replace(/^\S*\//, ''), ...first, ...(first.length < words.length ? ['…'] : [])].join(' ')
 }
 
 function evaluated(template: Template, values: Values): string {

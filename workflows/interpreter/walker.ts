@@ -283,7 +283,7 @@ export class Walker {
         if (tooLong !== undefined) throw new StepFailure('refused', tooLong)
         // Iterations that run at the same time do not see each other's variables.
         const scopeOf = () => (step.maxParallel === undefined ? context.scope : context.scope.copy())
-        const all = iterations(items, step.as, context, scopeOf)
+        const all = iterations(items, step, context, scopeOf)
         this.#run.outline.setIterations(context.path, step.until ? [] : all, steps)
         return all.map((iteration) => ({ steps, context: iteration }))
       }

@@ -138,17 +138,17 @@ function differenceOf(change: PlannedChange): readonly string[] {
 
 const mostScriptLines = 40
 
-function scriptOf(change: PlannedChange, { action }: PlannedStep): readonly string[] {
-  const lines = change.kind === 'command' ? withScriptLines(change.argv, action).lines : []
+function scriptOf(change: PlannedChange, step: PlannedStep): readonly string[] {
+  const lines = change.kind === 'command' ? withScriptLines(change.argv, step).lines : []
   const all = lines.filter((text) => text.trim() !== '')
   const more = all.length - mostScriptLines
   return more > 0 ? [...all.slice(0, mostScriptLines), `${more} more lines, which quorate plan shows`] : all
 }
 
-function changed(change: PlannedChange, { action }: PlannedStep): string {
+function changed(change: PlannedChange, step: PlannedStep): string {
   switch (change.kind) {
     case 'command':
-      return `${change.host}$ ${withScriptLines(change.argv, action).command}`
+      return `${change.host}$ ${withScriptLines(change.argv, step).command}`
     case 'call':
       return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
     case 'file':

@@ -1,5 +1,6 @@
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
+import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import type { StepContext } from '../interpreter/step-context.ts'
 import type { Condition, PlannedStep, PlanPorts, PlanVerdict } from '../contract/plan.ts'
 import { type Doubt, type Doubts, knownValues, markOf, predictEach } from './plan-knowledge.ts'
@@ -62,7 +63,7 @@ export class PlanLines {
   add(step: Step, here: PlanContext, details: Details, happens: PlannedStep['happens'] = here.happens): void {
     this.notes.add({
       step: here.path,
-      kind: 'part' in step ? 'steps' : step.kind,
+      kind: isPlainGroup(step) ? 'steps' : step.kind,
       summary: this.summary(step, here),
       ...(step.name === undefined && { unnamed: true }),
       depth: here.depth,

@@ -218,7 +218,7 @@ export class Planner {
     const summary = this.#lines.summary(step, here)
     const because = `“${summary}” may take several rounds`
     this.#lines.add(step, here, { certainty: 'sure', ...this.#lines.undoOf(step, here) })
-    for (const round of iterations([1], step.as, here)) await this.#walk(step.steps, inside(round))
+    for (const round of iterations([1], step, here)) await this.#walk(step.steps, inside(round))
     this.notes.leaveOpen(`How many rounds “${summary}” takes.`)
     for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because })
     for (const one of ownSteps(step)) this.#lines.setUnknown(one, here, because)
@@ -250,9 +250,9 @@ export class Planner {
       await this.#walk(step.steps, { ...inside(here), happens: 'perhaps' })
       this.notes.maySkip(model, this.#lines.summary(step, here))
     } else {
-      const said = items.value.length === 0 ? { said: 'the list is empty' } : {}
+      const said = paceOf(step, items.value.length, here)
       this.#lines.add(step, here, { ...certaintyOf(items), ...said, ...this.#lines.undoOf(step, here) })
-      for (const [index, body] of iterations(items.value, step.as, here).entries()) {
+      for (const [index, body] of iterations(items.value, step, here).entries()) {
         const left = items.value.length - index
         if (this.#start.longLoops && this.notes.isFull && left > 1) {
           await this.#furtherItems(step, here, left)
@@ -316,6 +316,12 @@ const stepIn = (parent: PlanContext, step: Step): PlanContext => ({
   ...contextOf(step, parent),
   condition: undefined,
 })
+
+function paceOf(step: ForEachStep, items: number, { scope }: PlanContext): { readonly said?: string } {
+  if (items === 0) return { said: 'the list is empty' }
+  const most = step.ofBatch ? 1 : Math.min(items, mostAtOnce(step, scope.values()) ?? 1)
+  return most > 1 ? { said: `${most} at a time` } : {}
+}
 
 /** A group without a name goes by its first step. */
 function namedIn(step: Step): Step {

@@ -91,7 +91,7 @@ function* each(step: ForEachStep, here: Walking): Generator<StepAtStart> {
   const outer = here.doubts.get(step.as)
   let isListed = items.kind === 'value'
   here.doubts.set(step.as, undefined)
-  for (const body of iterations(items.kind === 'value' ? items.value : [], step.as, here)) {
+  for (const body of iterations(items.kind === 'value' ? items.value : [], step, here)) {
     isListed = here.count.steps++ < mostSteps
     if (!isListed) break
     yield* walk(step.steps, body)
