@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { taskQueue } from '../client/connection.ts'
+import { defaultTaskQueue } from '../client/connection.ts'
 import { packageRoot } from '../lab/layout.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import type { Playbook } from './ansible.ts'
@@ -195,7 +195,7 @@ export const procedures = {
   scale({ world: { bare, client, lab, workerPid }, data }: Bench): Procedure {
     const start = (number: number) =>
       client.workflow.start('look-and-wait', {
-        taskQueue,
+        taskQueue: defaultTaskQueue,
         workflowId: randomUUID(),
         workflowExecutionTimeout: '5m',
         args: [{ cluster: lab.cluster, host: `h${(number % 3) + 1}` }],

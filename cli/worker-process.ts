@@ -56,9 +56,11 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
   }
 }
 
-/** Replaces the person's Temporal settings with the address of this server. */
+/** Replaces the person's Temporal settings and task queue with the address of this server. */
 export function onlyServer(environment: NodeJS.ProcessEnv, address: string): NodeJS.ProcessEnv {
-  const others = Object.entries(environment).filter(([name]) => !name.startsWith('TEMPORAL_'))
+  const others = Object.entries(environment).filter(
+    ([name]) => !name.startsWith('TEMPORAL_') && name !== 'QUORATE_TASK_QUEUE',
+  )
   // @temporalio/envconfig 1.24 accepts a missing file, but not an empty one.
   return {
     ...Object.fromEntries(others),

@@ -6,13 +6,15 @@ import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
-/** The task queue of all Quorate workers. */
-export const taskQueue = 'quorate'
+/** The task queue of workers and commands without QUORATE_TASK_QUEUE. */
+export const defaultTaskQueue = 'quorate'
 
 /** A connection to Temporal. */
 export interface TemporalConnection {
   readonly address: string
   readonly namespace: string
+  /** The task queue of the workers that take its runs. */
+  readonly taskQueue: string
   readonly client: Client
   /** Links into the Temporal UI, if its address is known. */
   readonly ui?: UiLinks
@@ -34,7 +36,7 @@ export interface ConnectOptions {
 
 /**
  * Connects with the settings that all Temporal tools share: TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, TEMPORAL_API_KEY, TLS and
- * profiles (`@temporalio/envconfig`). Throws `Unreachable` when no server answers.
+ * profiles (`@temporalio/envconfig`), and with QUORATE_TASK_QUEUE. Throws `Unreachable` when no server answers.
  */
 export async function openConnection(options: ConnectOptions): Promise<TemporalConnection> {
   const config = readConfig(options.environment)
@@ -43,6 +45,7 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   if (address === undefined)
     throw new Unreachable(`The address of Temporal is "${given}", but must be HOST:PORT, like temporal:7233.`)
   const namespace = config.namespace ?? options.fallbackNamespace ?? 'default'
+  const taskQueue = options.environment['QUORATE_TASK_QUEUE'] || defaultTaskQueue
   const { tls, apiKey, metadata } = config.connectionOptions
   const connection = await connect(address, {
     ...(tls === undefined || tls === null ? {} : { tls }),
@@ -55,6 +58,7 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   return {
     address,
     namespace,
+    taskQueue,
     client,
     ...(uiUrl === undefined ? {} : { ui: uiLinks({ base: uiUrl, namespace, taskQueue }) }),
     async ask(request, timeoutMs = ANSWER_TIMEOUT_MS) {
@@ -77,7 +81,7 @@ export const withIdentity = (connection: TemporalConnection, identity: string): 
 
 /** Throws `Unreachable` when no worker polls for runs. */
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
-  const { client, namespace, address } = connection
+  const { client, namespace, address, taskQueue } = connection
   const { pollers } = await connection.ask(() =>
     client.workflowService.describeTaskQueue({
       namespace,
@@ -88,7 +92,7 @@ export async function requireWorker(connection: TemporalConnection): Promise<voi
   // A long poll lasts a minute. An older one belongs to a worker that is gone.
   if (Date.now() / 1000 - freshest < POLLER_FRESH_SECONDS) return
   throw new Unreachable(
-    `No worker polls the task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`. Nothing was started.`,
+    `No worker polls the task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
   )
 }
 

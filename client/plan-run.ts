@@ -2,7 +2,7 @@ import { ApplicationFailure } from '@temporalio/common'
 import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan.ts'
-import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
+import { type TemporalConnection, requireWorker } from './connection.ts'
 import { Rejected } from './errors.ts'
 import { newRunId } from './run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
@@ -29,7 +29,7 @@ export async function planRun(
   const memo: RunMemo = { by }
   const handle = await connection.ask(() =>
     connection.client.workflow.start(type, {
-      taskQueue,
+      taskQueue: connection.taskQueue,
       workflowId: newRunId(`plan-${runbook}`, cluster),
       args: [request],
       workflowTaskTimeout,

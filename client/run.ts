@@ -9,7 +9,7 @@ import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, taskQueue } from './connection.ts'
+import type { TemporalConnection } from './connection.ts'
 import { isNotFound, Rejected } from './errors.ts'
 import { phaseWords } from './phase-words.ts'
 import { queryRun } from './query.ts'
@@ -75,7 +75,7 @@ export async function listRuns(
 ): Promise<readonly RunSummary[]> {
   const { open, limit = 50 } = options
   const state = open === undefined ? '' : ` AND ExecutionStatus ${open ? '=' : '!='} "Running"`
-  const query = `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND WorkflowType != "quoratePlan"${state}`
+  const query = `TaskQueue = ${JSON.stringify(connection.taskQueue)} AND ${withoutHelpers} AND WorkflowType != "quoratePlan"${state}`
   return connection.ask(async () => {
     const runs = new Map<string, RunSummary>()
     for await (const info of connection.client.workflow.list({ query, pageSize: limit })) {

@@ -1,7 +1,7 @@
 import { ScheduleAlreadyRunning, ScheduleNotFoundError, ScheduleOverlapPolicy } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
+import { defaultTaskQueue, type TemporalConnection, requireWorker } from './connection.ts'
 import { Rejected } from './errors.ts'
 import { stateWords } from './phase-words.ts'
 import { summarizeRun } from './run.ts'
@@ -47,6 +47,7 @@ export async function createSchedule(
 ): Promise<void> {
   await requireWorker(connection)
   const { name, runbook, inputs, by, everyMs, cron = [] } = request
+  const { taskQueue } = connection
   const memo: RunMemo = { by: `schedule ${name}, made by ${by}`, wait: true }
   const creating = () =>
     connection.client.schedule.create({
@@ -68,6 +69,7 @@ export async function createSchedule(
       memo: {
         runbook,
         by,
+        taskQueue,
         ...(everyMs !== undefined && { everyMs }),
         ...(cron.length > 0 && { cron: [...cron] }),
       },
@@ -81,13 +83,13 @@ export async function createSchedule(
   }
 }
 
-/** Lists Quorate's schedules by name. */
+/** Lists the schedules of the connection's task queue by name. */
 export async function listSchedules(connection: TemporalConnection): Promise<readonly ScheduleView[]> {
   return connection.ask(async () => {
     const found: ScheduleView[] = []
     for await (const { scheduleId, memo = {}, state, info } of connection.client.schedule.list()) {
-      if (!scheduleId.startsWith(prefix)) continue
-      const { runbook, by, everyMs, cron } = memo
+      const { runbook, by, everyMs, cron, taskQueue = defaultTaskQueue } = memo
+      if (!scheduleId.startsWith(prefix) || taskQueue !== connection.taskQueue) continue
       const last = info.recentActions.at(-1)?.action.workflow.workflowId
       const next = info.nextActionTimes[0]?.getTime()
       found.push({

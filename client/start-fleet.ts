@@ -1,5 +1,5 @@
 import type { FleetRequest, RunMemo } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
+import { type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId } from './run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
@@ -13,7 +13,7 @@ export async function startFleet(
   const { runbook, clusters } = request
   const handle = await connection.ask(() =>
     connection.client.workflow.start('quorateFleet', {
-      taskQueue,
+      taskQueue: connection.taskQueue,
       workflowId: newRunId(`${runbook}-fleet`, undefined),
       args: [request],
       workflowTaskTimeout,

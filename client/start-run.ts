@@ -1,7 +1,7 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, requireWorker, taskQueue } from './connection.ts'
+import { type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId, runIdOf } from './run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
@@ -38,7 +38,7 @@ export async function startRun(connection: TemporalConnection, request: StartReq
   try {
     await connection.ask(() =>
       connection.client.workflow.start(runbook, {
-        taskQueue,
+        taskQueue: connection.taskQueue,
         workflowId,
         workflowIdReusePolicy: 'REJECT_DUPLICATE',
         args: [inputs],

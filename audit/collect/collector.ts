@@ -77,7 +77,7 @@ const endedSince = (taskQueue: string, sinceMs: number): string =>
 
 /** The Temporal query for runs and plans that have ended. It excludes locks, and executions that continued as new. */
 export const endedRuns = (taskQueue: string): string =>
-  `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
+  `TaskQueue = ${JSON.stringify(taskQueue)} AND ${withoutHelpers} AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
 
 async function collect(
   { client, namespace, store, seal, clean }: CollectorOptions,

@@ -26,9 +26,8 @@ added.`,
     return withRecord(
       invocation,
       (store) =>
-        withConnection(invocation, async ({ client, namespace }) => {
+        withConnection(invocation, async ({ client, namespace, taskQueue }) => {
           const { checkRetention } = await import('../../../audit/collect/retention.ts')
-          const { taskQueue } = await import('../../../client/connection.ts')
           const where = { client, namespace, taskQueue, store }
           const done = isCheck ? nothing : await collected(where, invocation)
           const sight = await checkRetention(where)
