@@ -42,6 +42,8 @@ import type {
 } from '../workflows/contract/plan.ts'
 import { readPastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
+import { attemptNumber } from './hand-back.ts'
+import { type AroundStep, withHooks } from './step-hooks.ts'
 import { findLockHolder, whyUnlocked } from './holder.ts'
 import { readHostLocks, readLockedHosts } from './host-locks.ts'
 import { notifyChannels } from './notify.ts'
@@ -54,6 +56,7 @@ export interface ActivityOptions extends BeginOptions {
   readonly recovery: (key: string) => Promise<Recovery | undefined>
   /** Receives a line for each notice without a step that was not delivered. */
   readonly say: (line: string) => void
+  readonly hooks?: readonly AroundStep[]
 }
 
 type ActionActivity = (request: ActionRequest) => Promise<Json>
@@ -119,8 +122,8 @@ async function notify(
   return result
 }
 
-function activityFor(action: Action, { environment, client }: ActivityOptions): ActionActivity {
-  return async (request) => {
+function activityFor(action: Action, { environment, client, hooks = [] }: ActivityOptions): ActionActivity {
+  const perform: ActionActivity = async (request) => {
     const attempt = attemptOf(request, client, Context.current())
     try {
       return await withRedaction(() => executeAction(action, request, environment, attempt))
@@ -128,14 +131,15 @@ function activityFor(action: Action, { environment, client }: ActivityOptions): 
       throw afterShutdown(error)
     }
   }
+  return (request) => withHooks(hooks, { action, request }, () => perform(request))
 }
 
 function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Context): Attempt {
-  const { workflowExecution, activityId, attempt, taskQueue } = context.info
+  const { workflowExecution, activityId, taskQueue } = context.info
   const run = workflowExecution?.workflowId ?? ''
   return {
     id: `${workflowExecution?.runId ?? ''}.${activityId}`,
-    number: attempt,
+    number: attemptNumber(context.info),
     ...(timeoutMs !== undefined && { timeoutMs }),
     signal: context.cancellationSignal,
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),

@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import { openAnchors } from '../audit/verify/anchor.ts'
 import type { Archive } from '../audit/record/archive.ts'
+import type { RunRow } from '../audit/record/store.ts'
 import { type Collector, createCollector } from '../audit/collect/collector.ts'
 import { checkRetention } from '../audit/collect/retention.ts'
 import { readRecovery } from '../audit/report/build.ts'
@@ -25,7 +26,7 @@ export function startCollecting(
   { temporal: { namespace }, taskQueue, auditKey, anchors, breakGlass, notify }: Configuration,
   client: Client,
   archive: () => Promise<Archive>,
-  say: (line: string) => void,
+  { say, onEnded }: { readonly say: (line: string) => void; readonly onEnded: (run: RunRow) => void },
 ): Collecting {
   let sealKey: SealKey | undefined
   const key = (): SealKey => (sealKey ??= openSealKey(auditKey))
@@ -45,9 +46,12 @@ export function startCollecting(
   }
   const pass: Collector['pass'] = async (signal) => {
     const collected = await (await parts()).collector.pass(signal)
-    for (const run of notify === undefined ? [] : collected.runs)
-      for (const row of (await (await archive()).runs({ run, limit: 1 })).runs)
-        await announceTerminated(client, taskQueue, row, async () => readRecovery(await archive(), row.run))
+    for (const run of collected.runs)
+      for (const row of (await (await archive()).runs({ run, limit: 1 })).runs) {
+        onEnded(row)
+        if (notify !== undefined)
+          await announceTerminated(client, taskQueue, row, async () => readRecovery(await archive(), row.run))
+      }
     return collected
   }
   const stop = new AbortController()

@@ -16,6 +16,7 @@ test('says nothing, and everything has its default', () => {
     anchors: '',
     heartbeatTimeoutMs: 10_000,
     remindAfterMs: 900_000,
+    stopWaitMs: 300_000,
   })
 })
 
@@ -44,6 +45,7 @@ test('what is said counts, relative to where it is said', () => {
     anchors: '',
     heartbeatTimeoutMs: 3000,
     remindAfterMs: 900_000,
+    stopWaitMs: 300_000,
     notify: 'channels.yaml',
     uiUrl: 'https://temporal.example.org',
   })
@@ -82,6 +84,7 @@ test('empty variables count as not set', () => {
       taskQueue: 'quorate',
       heartbeatTimeoutMs: 10_000,
       remindAfterMs: 900_000,
+      stopWaitMs: 300_000,
     },
   )
 })
@@ -109,4 +112,23 @@ test('all that is wrong is said at once', () => {
 
 test.each(['1s', '0', '-3s', '10'])('a heartbeat timeout of %s is too short or none', (text) => {
   expect(() => readConfiguration({ ...home, QUORATE_HEARTBEAT_TIMEOUT: text })).toThrow('at least 2s')
+})
+
+test.each([
+  ['127.0.0.1:9477', { host: '127.0.0.1', port: 9477 }],
+  ['[::]:0', { host: '::', port: 0 }],
+])('listens at %s', (QUORATE_LISTEN, listen) => {
+  expect(readConfiguration({ ...home, QUORATE_LISTEN }).listen).toEqual(listen)
+})
+
+test.each([
+  ['QUORATE_LISTEN', '9477', 'HOST:PORT'],
+  ['QUORATE_LISTEN', ':9477', 'HOST:PORT'],
+  ['QUORATE_LISTEN', 'localhost:70000', 'HOST:PORT'],
+  ['QUORATE_LOG', 'yaml', 'text or json'],
+  ['QUORATE_STOP_WAIT', '25h', 'a duration of 0s to 24h'],
+])('refuses %s=%s', (name, value, rule) => {
+  expect(() => readConfiguration({ ...home, [name]: value })).toThrow(
+    `${name} is "${value}", but must be ${rule}`,
+  )
 })

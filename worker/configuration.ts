@@ -2,7 +2,7 @@ import { homedir } from 'node:os'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { z } from 'zod'
-import { endpointOf, pageUrl } from '../dsl/util/address.ts'
+import { bareAddress, endpointOf, pageUrl } from '../dsl/util/address.ts'
 import { durationHint, parseDuration } from '../dsl/util/duration.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
 import { messageOf } from '../dsl/util/text.ts'
@@ -39,6 +39,15 @@ export interface Configuration {
   readonly recordUrl?: string
   /** The time until a waiting run reminds people for the first time. */
   readonly remindAfterMs: number
+  /** Where the worker serves its health and its metrics. */
+  readonly listen?: ListenAddress
+  /** The time that a stopping worker waits for a member that is down. */
+  readonly stopWaitMs: number
+}
+
+export interface ListenAddress {
+  readonly host: string
+  readonly port: number
 }
 
 export interface TemporalSettings {
@@ -93,17 +102,21 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     ...(uiUrl !== undefined && { uiUrl }),
     ...(data.QUORATE_AUDIT_URL !== undefined && { recordUrl: pageUrl(data.QUORATE_AUDIT_URL.trim()) }),
     remindAfterMs: data.QUORATE_REMIND,
+    ...(data.QUORATE_LISTEN !== undefined && { listen: data.QUORATE_LISTEN }),
+    stopWaitMs: data.QUORATE_STOP_WAIT,
   }
 }
 
-const duration = (name: string, preset: string) =>
+const atLeast2s = { least: 2000, most: Infinity, rule: 'at least 2s' }
+
+const duration = (name: string, preset: string, { least, most, rule } = atLeast2s) =>
   z
     .string()
     .default(preset)
     .transform((text, context) => {
       const ms = parseDuration(text)
-      if (ms !== undefined && ms >= 2000) return ms
-      const message = `${name} is "${text}", but must be a duration of at least 2s.${ms === undefined ? ` ${durationHint(text)}` : ''}`
+      if (ms !== undefined && ms >= least && ms <= most) return ms
+      const message = `${name} is "${text}", but must be a duration of ${rule}.${ms === undefined ? ` ${durationHint(text)}` : ''}`
       context.addIssue({ code: 'custom', message })
       return z.NEVER
     })
@@ -112,6 +125,14 @@ const paths = z
   .string()
   .default('')
   .transform((text) => text.split(delimiter).filter((path) => path !== ''))
+
+const listenAddress = z.string().transform((text, context): ListenAddress => {
+  const [, host = '', port = ''] = /^(\[.*\]|[^:/]*):(\d+)$/.exec(text.trim()) ?? []
+  if (endpointOf(`${host}:${port}`) !== undefined) return { host: bareAddress(host), port: Number(port) }
+  const message = `QUORATE_LISTEN is "${text}", but must be HOST:PORT, like 127.0.0.1:9477 or 0.0.0.0:9477.`
+  context.addIssue({ code: 'custom', message })
+  return z.NEVER
+})
 
 const settings = z.object({
   QUORATE_TASK_QUEUE: z.string().default('quorate'),
@@ -137,6 +158,13 @@ const settings = z.object({
   QUORATE_AUDIT_URL: z.string().optional(),
   QUORATE_HEARTBEAT_TIMEOUT: duration('QUORATE_HEARTBEAT_TIMEOUT', '10s'),
   QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
+  QUORATE_STOP_WAIT: duration('QUORATE_STOP_WAIT', '5m', { least: 0, most: 86_400_000, rule: '0s to 24h' }),
+  QUORATE_LISTEN: listenAddress.optional(),
+  QUORATE_LOG: z
+    .enum(['text', 'json'], {
+      error: ({ input }) => `QUORATE_LOG is "${String(input)}", but must be text or json.`,
+    })
+    .optional(),
 })
 
 function defaultState({ QUORATE_HOME: own, XDG_STATE_HOME: xdg }: z.output<typeof settings>): string {

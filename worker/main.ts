@@ -1,6 +1,7 @@
+import { once } from 'node:events'
+import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
-import { secrets } from '../activities/common/redact/secrets.ts'
 import { StoreError } from '../audit/record/store.ts'
 import {
   type Configuration,
@@ -9,8 +10,9 @@ import {
   readConfiguration,
 } from './configuration.ts'
 import { learnSettings } from './known-secrets.ts'
-import { workerLogger } from './log.ts'
+import { createLog, type WorkerLog } from './log.ts'
 import { type RunningWorker, startWorker, UnreachableError } from './start-worker.ts'
+import { startWatching, type Watching } from './watching.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
 /**
@@ -18,45 +20,59 @@ import { messageOf } from '../dsl/util/text.ts'
  * invalid inventory or an unusable record, 4 when Temporal does not answer, and 1 for all other errors.
  */
 export async function runWorker(environment: WorkerVariables = process.env): Promise<number> {
+  const format = environment['QUORATE_LOG'] === 'json' ? 'json' : 'text'
+  const log = createLog(format, (line) => void process.stderr.write(`${line}\n`))
+  let watching: Watching | undefined
   try {
     const configuration = readConfiguration(environment)
     learnSettings(environment, configuration)
-    if (configuration.breakGlass !== undefined) say(breakGlassWarning(configuration.breakGlass))
-    const worker = await startWorker(configuration, workerLogger(say), say)
-    await runUntilSignal(worker, configuration)
+    if (configuration.breakGlass !== undefined) log('warn', breakGlassWarning(configuration.breakGlass))
+    watching = configuration.listen && (await startWatching(configuration.listen, log))
+    const worker = await startWorker(configuration, log, watching)
+    if (worker.advice !== undefined) log('warn', worker.advice)
+    await runUntilSignal(worker, log, readyLine(configuration, watching))
     return 0
   } catch (error) {
-    say(messageOf(error))
+    log('error', messageOf(error))
     return exitCodeOf(error)
+  } finally {
+    await watching?.close()
   }
 }
 
-async function runUntilSignal(
-  worker: RunningWorker,
-  { temporal, taskQueue, inventory }: Configuration,
-): Promise<void> {
-  const stop = (): void => void worker.stop().catch(() => undefined)
-  process.once('SIGINT', stop)
-  process.once('SIGTERM', stop)
-  if (worker.advice !== undefined) say(worker.advice)
-  say(
-    `Ready. Polls the task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}), with the inventory ${inventory}.`,
-  )
+const signals = ['SIGINT', 'SIGTERM'] as const
+
+async function runUntilSignal(worker: RunningWorker, log: WorkerLog, ready: string): Promise<void> {
+  const first = new AbortController()
+  const onSignal = (signal: (typeof signals)[number]): void => {
+    if (!first.signal.aborted) return first.abort()
+    log('warn', 'A second signal ends the worker at once. The next worker continues its runs.')
+    for (const each of signals) process.off(each, onSignal)
+    process.kill(process.pid, signal)
+    // The first process of a container gets only signals that it handles: pid_namespaces(7).
+    process.exit(128 + constants.signals[signal])
+  }
+  for (const signal of signals) process.on(signal, onSignal)
+  log('info', ready)
   try {
-    await worker.ended
+    await Promise.race([worker.ended, once(first.signal, 'abort')])
+    await worker.stop()
   } finally {
-    process.off('SIGINT', stop)
-    process.off('SIGTERM', stop)
+    for (const signal of signals) process.off(signal, onSignal)
   }
 }
+
+const readyLine = (
+  { temporal, taskQueue, inventory }: Configuration,
+  watching: Watching | undefined,
+): string =>
+  `Ready. Polls the task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}), with the inventory ${inventory}.${watching ? ` Health and metrics: ${watching.url}` : ''}`
 
 function exitCodeOf(error: unknown): number {
   if (error instanceof ConfigurationError || error instanceof InputError || error instanceof StoreError)
     return 2
   return error instanceof UnreachableError ? 4 : 1
 }
-
-const say = (line: string): void => void process.stderr.write(`${secrets.text(line)}\n`)
 
 const breakGlassWarning = (reason: string): string =>
   `QUORATE_AUDIT_BREAK_GLASS IS SET (${reason}): while the record cannot be written, runs continue WITHOUT it. The worker keeps their events and records them later, with this reason. Unset the variable as soon as the record works again.`

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '@temporalio/client'
 import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
 import { catalogue } from '../activities/catalogue.ts'
@@ -19,6 +20,13 @@ import { loadOwn } from './own-actions.ts'
 import { ownRunbooks } from './runbooks.ts'
 import { searchAttributes } from './search-attributes.ts'
 import { serveOwn } from './serve-own.ts'
+import { answerWithin } from './answer-within.ts'
+import { handBack } from './hand-back.ts'
+import { temporalLogger, type WorkerLog } from './log.ts'
+import { findMembersDown, readTakedowns } from './members-down.ts'
+import { logEvents, logRunEnd, logSteps } from './run-log.ts'
+import { createStopping } from './stopping.ts'
+import type { Watching } from './watching.ts'
 import { workflowTime } from './workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
@@ -32,31 +40,36 @@ export interface RunningWorker {
   readonly advice?: string
   /** Resolves when the worker has ended, and rejects if it failed. */
   readonly ended: Promise<void>
-  /** Stops polling, gives running activities some seconds to finish, and closes all connections. May be repeated. */
+  /**
+   * Lets members that are down come back, for at most `stopWaitMs`. Then stops polling, gives running activities some
+   * seconds to finish, and closes all connections. May be repeated.
+   */
   stop(): Promise<void>
 }
 
 /**
  * Starts a worker and returns when it polls for work. Throws `UnreachableError`, `InputError` for an invalid inventory,
- * policy or channel, and `StoreError` for a record that cannot be written. `say` receives problems with the record. The
- * caller handles signals.
+ * policy or channel, and `StoreError` for a record that cannot be written. The caller handles signals.
  */
 export async function startWorker(
   configuration: Configuration,
-  logger: Logger,
-  say: (line: string) => void,
+  log: WorkerLog,
+  watching?: Watching,
 ): Promise<RunningWorker> {
+  const say = (line: string): void => log('warn', line)
   await loadInventory(configuration.inventory)
   policyWarnings(await loadPolicy(configuration.policy)).forEach(say)
   await channelsOf(configuration)
-  installRuntime(logger)
+  installRuntime(temporalLogger(log))
   const connection = await connect(configuration.temporal)
   try {
     const record = await openRecord(configuration, say)
-    return await serve(configuration, { connection, record, say }).catch(async (error: unknown) => {
-      await record.close()
-      throw error
-    })
+    return await serve(configuration, { connection, record, say, log, watching }).catch(
+      async (error: unknown) => {
+        await record.close()
+        throw error
+      },
+    )
   } catch (error) {
     await connection.close()
     throw error
@@ -67,11 +80,13 @@ interface Serving {
   readonly connection: NativeConnection
   readonly record: OpenRecord
   readonly say: (line: string) => void
+  readonly log: WorkerLog
+  readonly watching: Watching | undefined
 }
 
 async function serve(
   configuration: Configuration,
-  { connection, record, say }: Serving,
+  { connection, record, say, log, watching }: Serving,
 ): Promise<RunningWorker> {
   const {
     temporal,
@@ -91,7 +106,7 @@ async function serve(
   const environment = createEnvironment({
     kinds,
     loadInventory: async () => learnInventory(await loadInventory(inventory)),
-    record: record.port,
+    record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
   const client = new Client({ connection, namespace })
@@ -105,6 +120,18 @@ async function serve(
     recordUrl,
     say,
   }
+  const stopping = createStopping({
+    waitMs: configuration.stopWaitMs,
+    takedowns: (ofWorker) =>
+      answerWithin(10_000, async () => readTakedowns(await record.archive())).then(
+        (recorded) => (configuration.breakGlass === undefined ? recorded : [...recorded, ...ofWorker]),
+        () => ofWorker,
+      ),
+    stillDown: (takedowns) => findMembersDown(takedowns, { client, taskQueue, environment }),
+    inventory: () => environment.inventory(),
+    handBack,
+    log,
+  })
   const worker = await Worker.create({
     connection,
     namespace,
@@ -114,6 +141,7 @@ async function serve(
       ...shared,
       environment,
       refuseOutdated,
+      hooks: [stopping.hook, logSteps(log)],
       policy: () => loadPolicy(configuration.policy),
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),
@@ -129,11 +157,30 @@ async function serve(
     maxHeartbeatThrottleInterval: '1s',
     shutdownForceTime: '15s',
   })
-  const collecting = startCollecting(configuration, client, () => record.archive(), say)
+  const collecting = startCollecting(configuration, client, () => record.archive(), {
+    say,
+    onEnded: (row) => logRunEnd(row, log),
+  })
   const listing = keepCatalogue({ ...shared, inventory: () => environment.inventory() })
   const ended = runThenClose(worker, [listing, environment, collecting, record, connection])
-  return { ...(advice !== undefined && { advice }), ended, stop: () => stopped(worker, ended) }
+  ended.catch(() => undefined)
+  await watching?.polling({
+    client,
+    namespace,
+    archive: () => record.archive(),
+    inventory: () => environment.inventory(),
+  })
+  const stop = async (): Promise<void> => {
+    watching?.stopping()
+    await Promise.race([stopping.begin(), ended])
+    if (worker.getState() === 'RUNNING') worker.shutdown()
+    await Promise.race([ended, sleep(closeMs, undefined, { ref: false })])
+  }
+  return { ...(advice !== undefined && { advice }), ended, stop }
 }
+
+/** The time to close everything, which is needed only if a server does not answer. */
+const closeMs = 20_000
 
 const channelsOf = async ({ notify }: Configuration): Promise<Channels> =>
   learnChannels(await readChannels(notify, process.cwd()))
@@ -144,11 +191,6 @@ async function runThenClose(worker: Worker, resources: readonly { close(): Promi
   } finally {
     for (const resource of resources) await resource.close()
   }
-}
-
-async function stopped(worker: Worker, ended: Promise<void>): Promise<void> {
-  if (worker.getState() === 'RUNNING') worker.shutdown()
-  await ended
 }
 
 let installed = false

@@ -17,7 +17,10 @@ settings it joins a running \`quorate up\`.
   QUORATE_AUDIT        another place for the record
   QUORATE_NOTIFY       the channels for notices
   QUORATE_HTTP         the addresses that http.request may use
-  QUORATE_TEMPORAL_UI  the address of the UI, for links in notices`,
+  QUORATE_TEMPORAL_UI  the address of the UI, for links in notices
+  QUORATE_LISTEN       HOST:PORT for /healthz, /readyz and /metrics
+  QUORATE_LOG          "json" for a log in JSON
+  QUORATE_STOP_WAIT    how long SIGTERM and Ctrl-C wait for a member that is down; 5m`,
   flags: {
     inventory: { type: 'string', value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
   },

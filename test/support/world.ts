@@ -164,7 +164,8 @@ export const workerProcess = (
   serverProcess({
     what: 'worker',
     command: [join(root, 'dist/service/main.js')],
-    environment,
+    // The lab ends with its worker, so a member that a test has left down need not come back.
+    environment: { QUORATE_STOP_WAIT: '0s', ...environment },
     logFile: join(directory, 'worker.log'),
     ready: /ready|listening|polling/i,
   })
