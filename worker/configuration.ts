@@ -40,12 +40,12 @@ export interface Configuration {
   /** The time until a waiting run reminds people for the first time. */
   readonly remindAfterMs: number
   /** Where the worker serves its health and its metrics. */
-  readonly listen?: ListenAddress
+  readonly listen?: WorkerAddress
   /** The time that a stopping worker waits for a member that is down. */
   readonly stopWaitMs: number
 }
 
-export interface ListenAddress {
+export interface WorkerAddress {
   readonly host: string
   readonly port: number
 }
@@ -126,7 +126,7 @@ const paths = z
   .default('')
   .transform((text) => text.split(delimiter).filter((path) => path !== ''))
 
-const listenAddress = z.string().transform((text, context): ListenAddress => {
+const listenAddress = z.string().transform((text, context): WorkerAddress => {
   const [, host = '', port = ''] = /^(\[.*\]|[^:/]*):(\d+)$/.exec(text.trim()) ?? []
   if (endpointOf(`${host}:${port}`) !== undefined) return { host: bareAddress(host), port: Number(port) }
   const message = `QUORATE_LISTEN is "${text}", but must be HOST:PORT, like 127.0.0.1:9477 or 0.0.0.0:9477.`

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { bracketed } from '../dsl/util/address.ts'
 import { messageOf } from '../dsl/util/text.ts'
-import { ConfigurationError, type ListenAddress } from './configuration.ts'
+import { ConfigurationError, type WorkerAddress } from './configuration.ts'
 
 export interface ListenerAnswer {
   readonly status: number
@@ -10,16 +10,16 @@ export interface ListenerAnswer {
   readonly type?: string
 }
 
-export interface Listener {
+export interface WorkerListener {
   readonly url: string
   close(): Promise<void>
 }
 
 /** Answers GET and HEAD for these paths. Throws `ConfigurationError` if it cannot have the address. */
 export async function listen(
-  { host, port }: ListenAddress,
+  { host, port }: WorkerAddress,
   pages: ReadonlyMap<string, () => Promise<ListenerAnswer>>,
-): Promise<Listener> {
+): Promise<WorkerListener> {
   const answer = async (method = '', url = ''): Promise<ListenerAnswer> => {
     const page = pages.get(url.replace(/\?.*/s, ''))
     if (page === undefined) return { status: 404, text: `There is only ${[...pages.keys()].join(', ')}.\n` }

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client'
 import type { Archive } from '../audit/record/archive.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
-import type { ListenAddress } from './configuration.ts'
+import type { WorkerAddress } from './configuration.ts'
 import { keepChecking, readiness, type WorkerHealth } from './health.ts'
 import { listen } from './listen.ts'
 import type { WorkerLog } from './log.ts'
@@ -24,7 +24,7 @@ export interface Watching {
 }
 
 /** Serves health and readiness, from before the worker connects. Throws `ConfigurationError`. */
-export async function startWatching(address: ListenAddress, log: WorkerLog): Promise<Watching> {
+export async function startWatching(address: WorkerAddress, log: WorkerLog): Promise<Watching> {
   const health: WorkerHealth = { phase: 'starting', works: new Map() }
   const end = new AbortController()
   const listener = await listen(
