@@ -83,8 +83,6 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): void {
     detached: true,
     stdio: ['ignore', log, log],
     env: {
-      // Its server ends with it, within `GRACE_MS`.
-      QUORATE_STOP_WAIT: '0s',
       ...onlyServer(environment, address),
       QUORATE_INVENTORY: inventory,
       QUORATE_STATE: directory,
