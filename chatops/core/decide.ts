@@ -35,17 +35,25 @@ export async function decideByClick(
   if (run !== undefined) await answerQuestion(gateway, caller, { run, decision, argument: {} }, question)
 }
 
+/** The only word after `answer` is a value, unless it names a run that asks. That one takes its default. */
+function runAndValue(
+  { questions }: Gateway,
+  { run, value }: Extract<ChatCommand, { readonly kind: 'decide' }>,
+) {
+  const isRun = run === undefined && questions.all().some((one) => `-${one.value.run}`.endsWith(`-${value}`))
+  return isRun ? { run: value, value: undefined } : { run, value }
+}
+
 /** Decides by a command, about the question that the room was shown last. */
 export async function decideByCommand(
   gateway: Gateway,
   caller: Caller,
   command: Extract<ChatCommand, { readonly kind: 'decide' }>,
 ): Promise<void> {
-  const { decision, comment, typed, value } = command
-  const run = await findAllowedRun(gateway, caller, 'decide', command.run)
+  const { decision, comment, typed } = command
+  const { run: named, value } = runAndValue(gateway, command)
+  const run = await findAllowedRun(gateway, caller, 'decide', named)
   if (run === undefined) return
-  if (value !== undefined && (value === run.id || run.id.endsWith(`-${value}`)) && command.run === undefined)
-    throw new Rejected(`"${value}" names the run. Say "answer ${run.id} VALUE". Nothing was decided.`)
   const argument = {
     ...(comment === '' ? {} : { comment }),
     ...(typed !== undefined && { typed }),

@@ -7,7 +7,7 @@ import type { Draft, RunRequest } from './collections.ts'
 import { brokenText } from './gateway-files.ts'
 import type { Gateway } from './gateway-parts.ts'
 import type { ChatCommand } from '../message/grammar.ts'
-import { fieldsOf, inputMessage, missingInputs } from './inputs.ts'
+import { answerInThread, fieldsOf, inputMessage, missingInputs } from './inputs.ts'
 import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
 import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
 
@@ -38,7 +38,12 @@ export async function requestRun(
  * Takes a request as far as its inputs allow. Answers with what is wrong, and returns the names of the inputs that are
  * invalid.
  */
-async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): Promise<readonly string[]> {
+async function proceed(
+  gateway: Gateway,
+  caller: Caller,
+  request: RunRequest,
+  asked?: string,
+): Promise<readonly string[]> {
   const { files } = gateway
   const programs = await files.programs()
   const program = programs.get(request.runbook)
@@ -56,8 +61,10 @@ async function proceed(gateway: Gateway, caller: Caller, request: RunRequest): P
   const missing = missingInputs(program, request.inputs)
   const problems = checked.ok ? [] : checked.problems.filter(({ input }) => !missing.includes(input))
   if (problems.length > 0) {
-    await reply(gateway, caller.event, `${inputProblemsText(problems)}\nNothing was started.`)
-    return problems.map(({ input }) => input)
+    const invalid = problems.map(({ input }) => input)
+    const next = asked !== undefined && invalid.includes(asked) ? answerInThread : 'Nothing was started.'
+    await reply(gateway, caller.event, `${inputProblemsText(problems)}\n${next}`)
+    return invalid
   }
   if (missing.length > 0) await askForInputs(gateway, caller, request, program, missing)
   else if (checked.ok) await planOrStart(gateway, caller, request, program, checked.value)
@@ -126,10 +133,15 @@ export async function answerDraft(
     return
   }
   const value = given.startsWith(`${asked}=`) ? given.slice(asked.length + 1) : given
-  const invalid = await proceed(gateway, caller, {
-    ...request,
-    inputs: { ...request.inputs, [asked]: value },
-  })
+  const invalid = await proceed(
+    gateway,
+    caller,
+    {
+      ...request,
+      inputs: { ...request.inputs, [asked]: value },
+    },
+    asked,
+  )
   // After an invalid answer the question stays open.
   if (!invalid.includes(asked)) gateway.drafts.drop(key)
 }

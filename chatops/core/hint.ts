@@ -53,7 +53,7 @@ export async function guessCommand(
   const words = said.toLowerCase().split(/[^\p{L}\d._-]+/u)
   const [first = ''] = words
   const awaited = awaitedWord(gateway, caller, said)
-  if (awaited !== undefined) return meant(awaited)
+  if (awaited !== undefined && first !== 'answer') return meant(awaited)
   if (
     Object.hasOwn(usages, first) ||
     (didYouMean(first, Object.keys(usages)) !== undefined && first !== 'stop')

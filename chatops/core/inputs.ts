@@ -55,10 +55,12 @@ export function inputMessage(program: Program, name: string, given: Inputs, inve
       free.length > 0 && optionsLine('Free: ', free),
       others.length > 0 && optionsLine(free.length > 0 ? 'In use: ' : 'One of ', others),
       ...(spec === undefined ? [] : selectionHint(spec, inventory)).map((hint) => text(hint)),
-      text('Answer in this thread, or say "cancel".'),
+      text(answerInThread),
     ),
   }
 }
+
+export const answerInThread = 'Answer in this thread, or say "cancel".'
 
 const MOST_OPTIONS = 30
 

@@ -23,17 +23,24 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     const [head = '', ...frame] = renderView({ ...run, ...withoutSteps(run) }, options)
     const steps = shownOfRun(run.status?.view.steps ?? [])
     const loops = loopsAround(steps)
+    const headed = new Set([...loops.values()].flat())
     return [
       ...(isNew('head') ? [head] : []),
       ...steps
-        .filter((step) => isNew(stateOf(step, options.now)))
+        .filter(
+          (step) => !(step.status === 'running' && headed.has(step)) && isNew(stateOf(step, options.now)),
+        )
         .toSorted(byTime)
         .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
         .map((step) => stepLine(step, '', options)),
-      ...(isNew(situationOf(run, options)) ? frame.slice(1) : []),
+      ...(isNew(situationOf(run, options)) ? [...frame.slice(1), ...doneLines(run)] : []),
     ]
   }
 }
+
+/** A log has no head that changes, so without outputs nothing else says how the run ended. */
+const doneLines = ({ ending }: RunSnapshot): readonly string[] =>
+  ending?.phase === 'done' && Object.keys(ending.result.outputs).length === 0 ? ['', 'Done.'] : []
 
 const LONG_MS = 3_000
 

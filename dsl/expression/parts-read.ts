@@ -10,8 +10,11 @@ interface Chain {
   readonly keys: readonly Key[]
 }
 
-/** A name, the value of another chain, each item of a list or key of a map, or a key that only CEL can compute. */
-type Key = { readonly name: string } | Chain | 'each' | 'computed'
+/**
+ * A name, a place in a list, the value of another chain, each item of a list or key of a map, or a key that only CEL
+ * can compute.
+ */
+type Key = { readonly name: string } | number | Chain | 'each' | 'computed'
 
 export interface PartRead {
   readonly keys: readonly Key[]
@@ -81,6 +84,7 @@ function chainOf(node: ASTNode, place: Place): Chain | undefined {
 
 function keyOf(node: ASTNode, place: Place): Key {
   if (node.op === 'value' && typeof node.args === 'string') return { name: node.args }
+  if (node.op === 'value' && typeof node.args === 'bigint') return Number(node.args)
   return chainOf(node, place) ?? 'computed'
 }
 
@@ -107,7 +111,7 @@ export function pathOf(keys: readonly Key[], scope: Values): PartPath {
 }
 
 function namesOf(key: Key, scope: Values): readonly string[] | undefined {
-  if (typeof key === 'string') return undefined
+  if (typeof key !== 'object') return undefined
   if ('name' in key) return [key.name]
   const values = valuesOf(key, scope)?.filter((value) => value !== null)
   return values?.every((value) => typeof value === 'string') === true ? values : undefined
@@ -119,6 +123,8 @@ function valuesOf({ root, keys }: Chain, scope: Values): readonly Json[] | undef
   for (const key of keys) {
     const names = namesOf(key, scope)
     if (key === 'each') values = values.flatMap(itemsOf)
+    else if (typeof key === 'number')
+      values = values.map((value) => (value !== undefined && isJsonList(value) ? value[key] : undefined))
     else if (names === undefined || (names.length > 1 && values.length > 1)) return undefined
     else
       values = values.flatMap((value) =>

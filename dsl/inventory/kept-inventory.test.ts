@@ -71,6 +71,8 @@ describe('a run keeps no more than it may read', () => {
     ['inventory.groups.web', { groups: { web: ['w1', 'w2'] } }],
     ['inventory.hosts[inputs.host].vars.tls.on', { hosts: { w1: { vars: { tls: { on: true } } } } }],
     ["inventory.hosts['w2'].labels", { hosts: { w2: { labels: { role: 'web', zone: 'b' } } } }],
+    ['inventory.hosts[inputs.web[0]].address', { hosts: { w2 } }],
+    ['inventory.groups.web[1]', { groups: { web: ['w1', 'w2'] } }],
     ['inputs.web.map(h, inventory.hosts[h].address)', { hosts: { w2 } }],
     [
       'inventory.groups.web.map(h, inventory.hosts[h].address)',

@@ -49,8 +49,10 @@ export function checkAnswer(spec: InputSpec, sent: Json | undefined): CheckedVal
     return spec.default === undefined
       ? refused(`The answer has no value. ${answerRule(spec)}`)
       : { ok: true, value: spec.default }
-  // A person who answers 30 does not mean milliseconds.
-  const checked = checkValue(spec, spec.type === 'duration' && typeof sent === 'number' ? String(sent) : sent)
+  // A person who answers 30 does not mean milliseconds, and 42 is the value "42" of an enum.
+  const isText =
+    spec.type === 'duration' ? typeof sent === 'number' : spec.type === 'enum' && Number.isSafeInteger(sent)
+  const checked = checkValue(spec, isText ? JSON.stringify(sent) : sent)
   if (checked.ok) return checked
   return refused(`${shortened(JSON.stringify(sent), 60)} is not allowed. ${answerRule(spec)}`)
 }

@@ -298,6 +298,8 @@ export function chatSuite(
         await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ VALUE/s, { after })
         await heardFrom(stage, /Still waiting after/, { after })
         await answerTo(grace, `answer ${run.id} 7`, /"7" is not allowed.*stays open/s)
+        await answerTo(grace, `answer ${run.id}`, /has no value.*stays open/s)
+        await answerTo(grace, `answer ${run.id} 3 4`, /Put a value with blanks in quotation marks/)
         await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
         expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
         await heardFrom(stage, /answered “3” by grace: it is enough/, { after })

@@ -208,3 +208,18 @@ test('an end does not hide that an output cannot be computed', async () => {
   const { end } = await run("steps: [{ end: enough }]\noutputs: { n: '${{ 1 / (inputs.n - 2) }}' }")
   expect(end).toMatchObject({ kind: 'failed', failure: { summary: 'outputs' } })
 })
+
+test('nothing runs or waits in a run that was aborted', async () => {
+  const { world } = await run(
+    'steps: [{ phase: All }, { id: all, forEach: [a, b], as: x, steps: [{ id: backup, uses: etcd.backup }] }]',
+    { answers: { 'all[a]/backup': ['failed'] } },
+  )
+  expect(world.views.at(-1)?.steps.map(({ status }) => status)).toEqual([
+    'failed',
+    'failed',
+    'failed',
+    'failed',
+    'pending',
+    'pending',
+  ])
+})

@@ -49,6 +49,7 @@ export async function interpret(
   const locked = clusterOf(program, root.scope.values())
   const run: Run = { program, ports, memory, outline, locked, override, report }
   const end = await endOf(run, root)
+  if (end.kind !== 'done') outline.end(ports.now())
   report(end.kind)
   return end
 }

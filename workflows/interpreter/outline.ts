@@ -3,7 +3,7 @@ import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import { foreseenCallee } from './callee.ts'
 import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
-import type { StepView } from '../contract/ports.ts'
+import type { StepStatus, StepView } from '../contract/ports.ts'
 
 export type Summarise = (step: Step, context: StepContext) => string
 
@@ -89,6 +89,19 @@ export class Outline {
     if (!node) return
     const removed = new Set(steps.map((step) => contextOf(step, parent).path))
     node.children = node.children.filter((child) => !removed.has(child.view.step))
+  }
+
+  /** When a run has ended, nothing in it runs or waits. A group that was left has failed if one of its steps has. */
+  end(endedMs: number): void {
+    const end = (line: OutlineLine): StepStatus => {
+      const { step, status } = line.view
+      const inner = [...(line.loop?.iterations ?? []), ...line.children].map(end)
+      if (status === 'waiting' || status === 'asking' || (status === 'running' && inner.includes('failed')))
+        this.mark(step, { status: 'failed', endedMs })
+      else if (status === 'running') this.mark(step, { status: 'pending', note: 'not finished', endedMs })
+      return line.view.status
+    }
+    this.#top.forEach(end)
   }
 
   get isLong(): boolean {

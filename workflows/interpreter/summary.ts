@@ -43,7 +43,8 @@ function titled(step: Step, actions: Actions, values: Values): string {
   if (step.kind === 'assert') return `${title} ${lastOf(step.key)}`
   if (step.kind === 'uses' && step.uses.startsWith('host.run.'))
     return [title, commandOf(step, values)].filter(Boolean).join(': ')
-  if (step.kind === 'notify' || step.kind === 'ask') return `${title}: ${renderText(step.message, values)}`
+  if (step.kind === 'ask') return `${title}: ${renderText(step.message, values).replace(/\*\*|`/g, '')}`
+  if (step.kind === 'notify') return `${title}: ${renderText(step.message, values)}`
   if (step.kind === 'wait') return waitSummary(step, values)
   return step.kind === 'steps' ? lastOf(step.key) : title
 }
