@@ -1,9 +1,10 @@
-// Bundles the modules of the command and of the worker into few files, because both spend most of their start on loading
-// modules. Also writes the specs of all actions into one JSON file.
+// Bundles the command, the worker and `quorate/client` into few files. They start faster so, and the package contains
+// the versions that were tested. Also writes the specs of all actions, and the licences of the bundled packages.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { noticesFor } from './notices.mjs'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 const dist = join(root, 'dist')
@@ -12,20 +13,17 @@ const main = join(dist, 'cli', 'main.js')
 const { catalogue } = await import('../dist/activities/catalogue.js')
 writeFileSync(join(dist, 'catalogue.json'), JSON.stringify([...catalogue.values()]))
 
-/** These packages are bundled, because many commands need them. The others stay in node_modules. */
-const bundled = [
+/** The command bundles these dependencies too, because most commands need them. */
+const inCommand = [
   '@grpc/grpc-js',
-  '@marcbachmann/cel-js',
   '@temporalio/client',
   '@temporalio/common',
   '@temporalio/envconfig',
   '@temporalio/proto',
-  'diff',
-  're2js',
-  'string-width',
   'yaml',
   'zod',
 ]
+/** They stay in node_modules. All other packages are bundled. */
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 const commandParts = {
@@ -50,22 +48,56 @@ const shared = {
   platform: 'node',
   target: 'node20.19',
   logLevel: 'warning',
-}
-
-await build({
-  ...shared,
-  entryPoints: [main],
-  outdir: 'dist/command',
-  splitting: true,
-  // This build of yaml has ES modules, so esbuild can drop unused code. The build for Node is CommonJS.
-  alias: { yaml: './node_modules/yaml/browser/index.js' },
-  external: Object.keys(dependencies).filter((name) => !bundled.includes(name)),
+  metafile: true,
+  external: Object.keys(dependencies),
   // Bundled CommonJS packages load Node's own modules with `require`.
   banner: {
     js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url)",
   },
-  plugins: [commandParts],
-})
+}
 
-// The worker loads its packages from node_modules, because Temporal's SDK brings native code and starts threads.
-await build({ ...shared, entryPoints: ['dist/worker/main.js'], outdir: 'dist/service', packages: 'external' })
+/**
+ * Temporal's SDK imports webpack, which loads its parts when they are used. They never are, because the workflows are
+ * bundled here.
+ */
+const withoutWebpackParts = {
+  name: 'without-webpack-parts',
+  setup({ onResolve }) {
+    onResolve({ filter: /./ }, ({ path, importer }) =>
+      importer.endsWith(join('webpack', 'lib', 'index.js')) && !path.endsWith('/memoize')
+        ? { path, external: true }
+        : undefined,
+    )
+  },
+}
+
+const sdk = 'node_modules/@temporalio/worker/lib'
+const built = await Promise.all([
+  build({
+    ...shared,
+    entryPoints: [main],
+    outdir: 'dist/command',
+    splitting: true,
+    // This build of yaml has ES modules, so esbuild can drop unused code. The build for Node is CommonJS.
+    alias: { yaml: './node_modules/yaml/browser/index.js' },
+    external: shared.external.filter((name) => !inCommand.includes(name)),
+    plugins: [commandParts],
+  }),
+  build({
+    ...shared,
+    entryPoints: {
+      client: 'dist/client/index.js',
+      'service/main': 'dist/worker/main.js',
+      // The SDK looks for these two beside and above itself: `threaded-vm.js` and `bundler.js` in lib/workflow.
+      'service/workflow-worker-thread': `${sdk}/workflow/workflow-worker-thread.js`,
+      'workflow-log-interceptor': `${sdk}/workflow-log-interceptor.js`,
+    },
+    outdir: 'dist',
+    plugins: [withoutWebpackParts],
+  }),
+])
+
+const [, map] = /sourceMappingURL=.*base64,(.*)/.exec(readFileSync(join(dist, 'workflow-bundle.js'), 'utf8'))
+const { sources } = JSON.parse(Buffer.from(map, 'base64').toString())
+const files = [...sources, ...built.flatMap(({ metafile }) => Object.keys(metafile.inputs))]
+writeFileSync(join(dist, 'NOTICES.txt'), noticesFor(root, files))

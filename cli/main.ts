@@ -1,3 +1,4 @@
+import { namesProxy } from '../dsl/util/proxy.ts'
 import { exitCodes } from './exit-codes.ts'
 import { commandHelp } from './commands/help.ts'
 import { commands } from './commands/all.ts'
@@ -22,6 +23,8 @@ export async function main(argv: readonly string[]): Promise<number> {
       terminal.out(commandHelp(command))
       return exitCodes.done
     }
+    if (namesProxy(environment))
+      (await import('../activities/common/http/fetch-proxy.ts')).useProxies(environment)
     return await command.run({ positionals, flags, terminal, environment })
   } catch (error) {
     const { text, code } = explain(error, environment)

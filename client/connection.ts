@@ -1,6 +1,7 @@
 import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { endpointOf } from '../dsl/util/address.ts'
+import { proxyForGrpc } from '../dsl/util/proxy.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
 import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
@@ -47,7 +48,7 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   const namespace = config.namespace ?? options.fallbackNamespace ?? 'default'
   const taskQueue = options.environment['QUORATE_TASK_QUEUE'] || defaultTaskQueue
   const { tls, apiKey, metadata } = config.connectionOptions
-  const connection = await connect(address, {
+  const connection = await connect(address, proxyForGrpc(address, options.environment), {
     ...(tls === undefined || tls === null ? {} : { tls }),
     ...(apiKey !== undefined && { apiKey }),
     ...(metadata !== undefined && { metadata }),
@@ -124,8 +125,12 @@ function readConfig(environment: NodeJS.ProcessEnv): ReturnType<typeof loadClien
  * Sends a request without retries, which fails at once when no server listens. `Connection.connect` would wait for its whole
  * timeout and then leave its sockets open.
  */
-async function connect(address: string, options: ConnectionOptions): Promise<Connection> {
-  const probe = Connection.lazy({ ...options, address, interceptors: [] })
+async function connect(
+  address: string,
+  proxy: string | undefined,
+  options: ConnectionOptions,
+): Promise<Connection> {
+  const probe = lazyConnection({ ...options, address, interceptors: [] }, proxy)
   try {
     await probe.withDeadline(Date.now() + CONNECT_TIMEOUT_MS, () => probe.workflowService.getSystemInfo({}))
   } catch (error) {
@@ -133,7 +138,24 @@ async function connect(address: string, options: ConnectionOptions): Promise<Con
   } finally {
     await probe.close()
   }
-  return Connection.lazy({ ...options, address })
+  return lazyConnection({ ...options, address }, proxy)
+}
+
+/**
+ * grpc-js takes a proxy only from the environment, when it creates a channel, and has rules of its own for it:
+ * https://github.com/grpc/grpc-node/blob/master/doc/environment_variables.md.
+ */
+function lazyConnection(options: ConnectionOptions, proxy: string | undefined): Connection {
+  const { env } = process
+  if (env['grpc_proxy']) return Connection.lazy(options)
+  if (proxy === undefined)
+    return Connection.lazy({ ...options, channelArgs: { 'grpc.enable_http_proxy': 0 } })
+  env['grpc_proxy'] = proxy
+  try {
+    return Connection.lazy(options)
+  } finally {
+    delete env['grpc_proxy']
+  }
 }
 
 function unreachable(address: string, error: unknown): Unreachable {

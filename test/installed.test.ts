@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -41,20 +42,39 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the npm package', () => {
-  const paths = () => packed.files.map(({ path }) => path)
+  const paths = () => packed.files.map(({ path }) => path).filter((path) => !path.startsWith('node_modules/'))
 
-  test('contains no tests, sources, images or settings of tools, and is small', () => {
+  test('contains no tests, sources or settings of tools, and is small', () => {
     const needed =
-      /^(package\.json|(README|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
+      /^(package\.json|(README|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|deploy|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
-    expect(paths().filter((path) => /\.(ts|png)$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
-    expect(packed.size).toBeLessThan(5_000_000)
+    expect(paths().filter((path) => /(?<!\.d)\.ts$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
+    expect(packed.size).toBeLessThan(16_000_000)
   })
 
-  test('contains the pages of the manual that the README links', () => {
-    const linked = readFileSync(join(root, 'README.md'), 'utf8').match(/(?<=\()[\w/-]+\.md/g)
-    expect(linked).toContain('docs/safety.md')
-    expect(linked?.filter((page) => !paths().includes(page))).toEqual([])
+  test('has no dead link in its pages', () => {
+    const all = paths()
+    const dead = all
+      .filter((path) => path.endsWith('.md'))
+      .flatMap((page) =>
+        [
+          ...readFileSync(join(root, page), 'utf8')
+            .replace(/`[^`\n]+`/g, '')
+            .matchAll(/\]\((?!\w+:)([^)#\s]+)/g),
+        ]
+          .map(([, link = '']) => join(dirname(page), link).replace(/\/$/, ''))
+          .filter((file) => !all.some((path) => path === file || path.startsWith(`${file}/`)))
+          .map((file) => `${page}: ${file}`),
+      )
+    expect(all).toContain('docs/safety.md')
+    expect(dead).toEqual([])
+  })
+
+  test('has the licences of what its bundles hold', () => {
+    const notices = readFileSync(join(root, 'dist/NOTICES.txt'), 'utf8')
+    expect(paths()).toContain('dist/NOTICES.txt')
+    for (const name of ['@temporalio/worker', '@temporalio/workflow', '@slack/bolt', 'fflate', 'zod'])
+      expect(notices).toMatch(new RegExp(`^==== ${name} .*\n\n[^=]`, 'm'))
   })
 
   test('has no path of the machine that built it in the workflows', () => {
@@ -76,7 +96,7 @@ describe('the npm package', () => {
   })
 })
 
-// The dependencies are links, because a copy has 350 MB. The campaign installs the package with npm.
+// The two dependencies that npm would fetch are links. The campaign installs the package with npm.
 describe('the unpacked package', () => {
   const at = (...path: readonly string[]): string => join(folder, 'node_modules', ...path)
   const quorate = (...args: readonly string[]) =>
@@ -85,8 +105,8 @@ describe('the unpacked package', () => {
   beforeAll(async () => {
     mkdirSync(at('quorate'), { recursive: true })
     await run('tar', ['-xzf', packed.filename, '-m', '--strip-components=1', '-C', at('quorate')], folder)
-    const { dependencies } = JSON.parse(readFileSync(at('quorate/package.json'), 'utf8'))
-    for (const name of Object.keys(dependencies)) {
+    const { dependencies, bundleDependencies } = JSON.parse(readFileSync(at('quorate/package.json'), 'utf8'))
+    for (const name of Object.keys(dependencies).filter((one) => !bundleDependencies.includes(one))) {
       mkdirSync(dirname(at(name)), { recursive: true })
       symlinkSync(join(root, 'node_modules', name), at(name))
     }
@@ -105,7 +125,7 @@ describe('the unpacked package', () => {
     expect((await quorate(...args)).stdout).toContain(text)
   })
 
-  test('loads the worker with nothing beside it but its direct dependencies', async () => {
+  test('loads the worker with nothing beside it but its native dependencies', async () => {
     writeFileSync(join(folder, 'inventory.yaml'), 'clusters: {}')
     await expect(quorate('worker', '--inventory', 'inventory.yaml')).rejects.toMatchObject({
       code: 2,
@@ -121,6 +141,12 @@ describe('the unpacked package', () => {
     expect((await quorate('test', 'mine.test.yaml')).stdout).toMatch(/passed/)
   })
 
+  test('exports its client', async () => {
+    const code = `console.log(Object.keys(await import('quorate/client')).join())`
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', code], folder)
+    expect(stdout.trim()).toBe('Rejected,Unreachable,connect')
+  })
+
   test('exports its schemas', async () => {
     const code = `console.log(import.meta.resolve('quorate/docs/inventory.schema.json'))`
     const { stdout } = await run(process.execPath, ['--input-type=module', '-e', code], folder)
@@ -130,6 +156,9 @@ describe('the unpacked package', () => {
   test('uses its bundle of workflows, even if the file has an old date', async () => {
     const bundle = at('quorate/dist/workflow-bundle.js')
     utimesSync(bundle, 1000, 1000)
+    // The package has these two only inside the worker's bundle.
+    for (const file of ['dist/worker/workflow-bundle.js', 'dist/activities/common/package-root.js'])
+      cpSync(join(root, file), at('quorate', file))
     const code = `console.log(await (await import('${at('quorate/dist/worker/workflow-bundle.js')}')).loadWorkflowBundle())`
     const { stdout } = await run(process.execPath, ['--input-type=module', '-e', code], folder)
     expect(stdout.trim()).toBe(bundle)

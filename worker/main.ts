@@ -2,6 +2,8 @@ import { once } from 'node:events'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
+import { useProxies } from '../activities/common/http/fetch-proxy.ts'
+import { namesProxy } from '../dsl/util/proxy.ts'
 import { StoreError } from '../audit/record/store.ts'
 import {
   type Configuration,
@@ -25,6 +27,7 @@ export async function runWorker(environment: WorkerVariables = process.env): Pro
   let watching: Watching | undefined
   try {
     const configuration = readConfiguration(environment)
+    if (namesProxy(process.env)) useProxies(process.env)
     learnSettings(environment, configuration)
     if (configuration.breakGlass !== undefined) log('warn', breakGlassWarning(configuration.breakGlass))
     watching = configuration.listen && (await startWatching(configuration.listen, log))

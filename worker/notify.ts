@@ -8,7 +8,7 @@ import type { NoticeResult } from '../workflows/contract/ports.ts'
 import { type NoticeChannel, type Channels, wants } from './channels.ts'
 import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../dsl/util/json.ts'
-import { messageOf } from '../dsl/util/text.ts'
+import { authorityHint, messageOf } from '../dsl/util/text.ts'
 
 /** The addresses for the links in notices, as far as they are known. */
 export interface NoticeLinks {
@@ -108,16 +108,22 @@ async function postWithRetries(address: string, body: object): Promise<string | 
 async function post(
   address: string,
   body: object,
+  redirects = 0,
 ): Promise<{ readonly reason?: string; readonly again: boolean; readonly afterMs?: number }> {
   try {
     const answer = await fetch(address, {
       method: 'POST',
-      headers: { 'content-type': 'application/json' },
+      headers: { 'content-type': 'application/json', 'user-agent': 'quorate' },
       body: JSON.stringify(body),
+      // `fetch` follows 301 and 302 with GET, which loses the notice: https://fetch.spec.whatwg.org/#http-redirect-fetch.
+      redirect: 'manual',
       signal: AbortSignal.timeout(timeoutMs),
     })
     await answer.body?.cancel()
-    if (answer.ok) return { again: false }
+    if (answer.ok || answer.status === 303) return { again: false }
+    const location = answer.headers.get('location')
+    if (location !== null && [307, 308].includes(answer.status) && redirects < 5)
+      return await post(new URL(location, address).href, body, redirects + 1)
     const afterMs = Number(answer.headers.get('retry-after')) * 1000 || 0
     return {
       reason: `it answered ${answer.status}`,
@@ -132,6 +138,7 @@ async function post(
 /** Returns the system's error code, if there is one. Messages of `fetch` can contain the address. */
 function reasonOf(error: unknown): string {
   if (recordOf(error)['name'] === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`
-  for (let at = error; isRecord(at); at = at['cause']) if (typeof at['code'] === 'string') return at['code']
+  for (let at = error; isRecord(at); at = at['cause'])
+    if (typeof at['code'] === 'string') return at['code'] + authorityHint(at['code'])
   return 'it cannot be reached'
 }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '@temporalio/client'
 import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
 import { catalogue } from '../activities/catalogue.ts'
+import { proxyOption } from './temporal-proxy.ts'
 import { allowedAddresses } from '../activities/common/http/allowed.ts'
 import { createEnvironment } from '../activities/environment.ts'
 import { readRecovery } from '../audit/report/build.ts'
@@ -213,6 +214,7 @@ async function connect({ address, tls, apiKey, metadata }: TemporalSettings): Pr
       ...(tls !== undefined && { tls }),
       ...(apiKey !== undefined && { apiKey }),
       ...(metadata !== undefined && { metadata }),
+      ...proxyOption(address),
     })
   } catch (error) {
     throw new UnreachableError(

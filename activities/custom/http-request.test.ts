@@ -22,6 +22,8 @@ beforeAll(async () => {
       seen.push({ method, url, headers, body })
       if (url === '/hang-up') return void request.socket.destroy()
       if (url === '/moved') return void response.writeHead(302, { location: `${base(other)}/there` }).end()
+      if (url === '/see') return void response.writeHead(303, { location: '/result' }).end()
+      if (url === '/away') return void response.writeHead(307, { location: 'http://localhost:1/' }).end()
       if (url === '/round') return void response.writeHead(302, { location: '/round' }).end()
       if (url === '/long') return void response.end('x'.repeat(2_000_000))
       response.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200)).end(JSON.stringify({ got: body, n: 1 }))
@@ -135,6 +137,31 @@ test.each<[name: string, input: object, precondition: string]>([
   expect(seen).toHaveLength(before)
 })
 
+test('a 303 is followed with GET, and a body goes to no other server', async () => {
+  await read('/see', { method: 'POST', body: 'query' })
+  expect(seen.at(-1)).toMatchObject({
+    method: 'GET',
+    url: '/result',
+    body: '',
+    headers: { 'user-agent': 'quorate' },
+  })
+  await expect(read('/away', { method: 'POST', body: 'query' })).rejects.toThrow('does not get the body')
+})
+
+// The server stands in for a proxy. Squid does that in the campaign.
+test('a proxy gets its login and the whole URL, if the name is allowed', async () => {
+  const settings = { HTTP_PROXY: base().replace('//', '//ada:p%40ss@') }
+  const asked = { method: 'GET', url: 'http://far.invalid/a?b', headers: {}, reads: true }
+  await createHttp(allowedAddresses(undefined), settings)(asked, signal)
+  expect(seen.at(-1)).toMatchObject({
+    url: asked.url,
+    headers: { host: 'far.invalid', 'proxy-authorization': `Basic ${btoa('ada:p@ss')}` },
+  })
+  await expect(createHttp(allowedAddresses('10.0.0.0/8'), settings)(asked, signal)).rejects.toThrow(
+    'QUORATE_HTTP',
+  )
+})
+
 test('a status can be expected', async () => {
   expect(await read('/404', { statuses: [404] })).toMatchObject({ status: 404 })
 })
@@ -146,6 +173,12 @@ test.each<[setting: string | undefined, address: string, allowed: boolean]>([
   [undefined, '::1', false],
   [undefined, '::ffff:127.0.0.1', false],
   [undefined, '169.254.169.254', false],
+  [undefined, 'fd00:ec2::254', false],
+  [undefined, 'fd20:ce::254', false],
+  [undefined, '100.100.100.200', false],
+  [undefined, '168.63.129.16', false],
+  [undefined, '64:ff9b::169.254.169.254', false],
+  [undefined, 'fd00::1', true],
   ['10.0.0.0/8 192.0.2.1', '10.9.9.9', true],
   ['10.0.0.0/8 192.0.2.1', '192.0.2.1', true],
   ['10.0.0.0/8 192.0.2.1', '192.0.2.2', false],

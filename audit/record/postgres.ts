@@ -220,6 +220,10 @@ const advice: AdviceByCode = [
   ['ECONNREFUSED', 'No server listens there: start it, or correct the URL.'],
   ['ENOENT', 'No server listens there: start it, or correct the URL.'],
   ['ENOTFOUND', 'Its host is unknown: correct the URL.'],
+  // Unlike libpq, pg verifies the certificate for sslmode=require too: https://node-postgres.com/features/ssl.
+  ...['SELF_SIGNED', 'DEPTH_ZERO', 'UNABLE_TO_'].map(
+    (code) => [code, 'Name the authority of its certificate in the URL: sslrootcert=FILE.'] as const,
+  ),
 ]
 
 /** Names the record in messages, without its password. */

@@ -2,7 +2,7 @@ import type { z } from 'zod'
 import { Misconfigured, Unavailable } from '../core/platform.ts'
 import type { MatrixSettings } from './settings.ts'
 import { recordOf } from '../../dsl/util/json.ts'
-import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+import { authorityHint, errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
 /** The server, and the token of the bot's account there. */
 export type MatrixLogin = Pick<MatrixSettings, 'server' | 'token'>
@@ -76,7 +76,11 @@ async function send({ server, token }: MatrixLogin, request: Request) {
   try {
     const answer = await fetch(url, {
       method,
-      headers: { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' },
+      headers: {
+        Authorization: `Bearer ${token}`,
+        'Content-Type': 'application/json',
+        'User-Agent': 'quorate',
+      },
       ...(body !== undefined && { body: JSON.stringify(body) }),
       // A redirect could send the token to another server.
       redirect: 'manual',
@@ -92,7 +96,8 @@ async function send({ server, token }: MatrixLogin, request: Request) {
 
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error ? (error.cause ?? error) : error
-  return errorCodeOf(cause) || messageOf(cause)
+  const code = errorCodeOf(cause)
+  return (code || messageOf(cause)) + authorityHint(code)
 }
 
 function json(text: string): unknown {

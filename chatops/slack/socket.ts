@@ -1,4 +1,6 @@
 import { type Receiver, SocketModeReceiver } from '@slack/bolt'
+import { getGlobalDispatcher } from 'undici'
+import { namesProxy } from '../../dsl/util/proxy.ts'
 import { openApi } from './api.ts'
 import { type Log, quietLogger } from './log.ts'
 import { retryWhileUnavailable } from '../core/retry.ts'
@@ -37,6 +39,8 @@ export function receiveOverSocket(options: SocketOptions): Receiver {
   const logger = quietLogger(log)
   const bolt = new SocketModeReceiver({
     appToken,
+    // Without one, the client opens its WebSocket past any proxy.
+    ...(namesProxy(process.env) && { dispatcher: getGlobalDispatcher() }),
     logger,
     clientPingTimeout: PONG_WITHIN_MS,
     processEventErrorHandler: () => Promise.resolve(false),

@@ -47,7 +47,8 @@ export const comparable = (text: string): string =>
   text.replace(/\[[^[\]\s]*:[^[\]\s]*\]/g, (host) => bracketed(bareAddress(host)))
 
 /** True if the address is a loopback address, with or without brackets. */
-export const isLoopback = (address: string): boolean => /^(127\.|localhost$|::1$)/.test(bareAddress(address))
+export const isLoopback = (address: string): boolean =>
+  /^(127(\.\d+)+|localhost|::1)$/.test(bareAddress(address))
 
 /** Removes the IPv6 brackets of an address or a network, such as `[fd00::]/8`. */
 export const withoutBrackets = (text: string): string => text.replace(/^\[(.*)\](?=\/|$)/, '$1')

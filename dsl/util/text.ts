@@ -23,3 +23,9 @@ export function errorCodeOf(error: unknown): string {
 
 /** `: too late`, or nothing without a comment. */
 export const afterColon = (comment: string): string => (comment === '' ? '' : `: ${comment}`)
+
+/** The way out of an error of TLS about an unknown authority, or "". See https://nodejs.org/api/tls.html#x509-certificate-error-codes. */
+export const authorityHint = (code: string): string =>
+  /^(UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|(DEPTH_ZERO_)?SELF_SIGNED)/.test(code)
+    ? '; name a private authority in NODE_EXTRA_CA_CERTS'
+    : ''

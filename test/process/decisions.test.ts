@@ -16,6 +16,7 @@ import {
   whoIsWhere,
   type World,
 } from '../support/world.ts'
+import { connect, type CurrentRun } from '../../client/index.ts'
 import { decide } from '../../client/decide.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
@@ -259,6 +260,29 @@ campaignTest(
   },
   120_000,
 )
+
+test('a program starts a run once, follows it, and answers the question that it saw', async () => {
+  const client = await connect({ by: 'ada', settings: world.environment })
+  try {
+    const plan = await client.plan('ask-once')
+    const id = await client.startPlan(plan, { key: 'once' })
+    expect(await client.start('ask-once', {}, { key: 'once' })).toBe(id)
+    const seen: CurrentRun[] = []
+    for await (const run of client.follow(id)) {
+      const { waiting } = run
+      const isAnswered = seen.some((one) => one.waiting !== undefined)
+      seen.push(run)
+      if (waiting === undefined || isAnswered) continue
+      const earlier = { ...run, waiting: { ...waiting, ask: 7 } }
+      await expect(client.decide(earlier, 'approve')).rejects.toMatchObject({ name: 'Rejected' })
+      expect(await client.decide(run, 'approve')).toMatch(/Accepted/)
+    }
+    expect(seen.find(({ waiting }) => waiting)?.waiting).toMatchObject({ step: 'go', message: 'Go on?' })
+    expect(seen.at(-1)).toMatchObject({ open: false, phase: 'done', outputs: {} })
+  } finally {
+    await client.close()
+  }
+})
 
 test('a run fails at once if nobody has the role that a step asks for', async () => {
   const { id } = await started('eve', 'asks-boss')

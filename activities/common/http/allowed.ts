@@ -6,16 +6,19 @@ export interface Allowed {
   /** True if the name may be used, whatever it resolves to. `name` is a host name or an IP address. */
   name(name: string): boolean
   address(address: string): boolean
+  /** True if a proxy may be asked for any name that this machine cannot resolve. */
+  readonly unresolved: boolean
 }
 
 /**
  * Reads `QUORATE_HTTP`: host names (`*.example.org` for all below one), IP addresses and networks, separated by blanks.
- * Without it, every address is allowed except those of this machine and link-local ones, where clouds offer credentials.
+ * Without it, every address is allowed except those of this machine and those at which clouds offer credentials.
  * Throws `InputError`.
  */
 export function allowedAddresses(setting: string | undefined): Allowed {
   const words = (setting ?? '').split(/\s+/).filter((word) => word !== '')
-  if (words.length === 0) return { name: () => false, address: (address) => !contains(own, address) }
+  if (words.length === 0)
+    return { name: () => false, address: (address) => !contains(own, address), unresolved: true }
   const list = new BlockList()
   const names = words.filter((word) => !added(list, word))
   const wrong = names.find((name) => !/^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*\.?$/i.test(name))
@@ -26,6 +29,7 @@ export function allowedAddresses(setting: string | undefined): Allowed {
   return {
     name: (name) => names.some((pattern) => matches(pattern.toLowerCase(), name.toLowerCase())),
     address: (address) => contains(list, address),
+    unresolved: false,
   }
 }
 
@@ -47,5 +51,16 @@ const contains = (list: BlockList, address: string): boolean =>
   list.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')
 
 const own = new BlockList()
-for (const network of ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/127', 'fe80::/10'])
+for (const network of [
+  ...['0.0.0.0/8', '127.0.0.0/8', '::/127', '169.254.0.0/16', 'fe80::/10'],
+  '64:ff9b::a9fe:0/112', // 169.254.0.0/16 through NAT64: RFC 6052
+  // The services for the metadata of an instance, as each cloud's manual has them.
+  'fd00:ec2::/32', // AWS
+  'fd20:ce::254', // Google
+  '168.63.129.16', // Azure
+  '100.100.100.200', // Alibaba
+  ...['192.0.0.192', 'fd00:c1::a9fe:a9fe'], // Oracle
+  'fd00:a9fe:a9fe::1', // Akamai
+  'fd00:42::42', // Scaleway
+])
   added(own, network)

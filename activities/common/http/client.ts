@@ -3,8 +3,10 @@ import { request as plain, type IncomingMessage } from 'node:http'
 import { request as secure } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../failure.ts'
-import { errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
+import { proxyFor } from '../../../dsl/util/proxy.ts'
+import { authorityHint, errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import type { Allowed } from './allowed.ts'
+import { proxyUrl, requestThrough } from './proxy.ts'
 
 export interface HttpRequest {
   readonly method: string
@@ -30,24 +32,35 @@ export type SendHttp = (request: HttpRequest, signal: AbortSignal) => Promise<Ht
 const mostRedirects = 5
 const longestBody = 1_048_576
 
-export function createHttp(allowed: Allowed): SendHttp {
+export function createHttp(allowed: Allowed, environment = process.env): SendHttp {
   return async (asked, signal) => {
     let request = asked
     for (let redirects = 0; ; redirects++) {
-      const { answer, location } = await sendOnce(request, allowed, signal)
+      const proxy = proxyFor(urlOf(request.url), environment)
+      const way = { allowed, proxy: proxy === undefined ? undefined : proxyUrl(proxy) }
+      const { answer, location } = await sendOnce(request, way, signal)
       if (location === undefined || !asked.reads) return answer
       if (redirects === mostRedirects)
         throw new ActionError(`${asked.url} redirects more than ${mostRedirects} times.`)
-      request = redirected(request, location)
+      request = redirected(request, answer.status, location)
     }
   }
 }
 
-/** Headers can contain secrets, so another server gets none. */
-function redirected(request: HttpRequest, location: string): HttpRequest {
-  const url = new URL(location, request.url)
-  const isSame = url.origin === new URL(request.url).origin
-  return { ...request, url: url.href, headers: isSame ? request.headers : {} }
+/** Headers and bodies can contain secrets, so another server gets neither. A 303 asks for GET: RFC 9110, 15.4.4. */
+function redirected(request: HttpRequest, status: number, location: string): HttpRequest {
+  const [from, url] = [new URL(request.url), new URL(location, request.url)]
+  const next = { ...request, url: url.href, headers: url.origin === from.origin ? request.headers : {} }
+  if (status === 303 && request.method !== 'HEAD') return { ...next, method: 'GET', body: '' }
+  if (!request.body || url.hostname === from.hostname) return next
+  throw new ActionError(
+    `${shown(from)} redirects to ${shown(url)}, which does not get the body. Write that URL.`,
+  )
+}
+
+interface Way {
+  readonly allowed: Allowed
+  readonly proxy: URL | undefined
 }
 
 interface Sent {
@@ -55,9 +68,9 @@ interface Sent {
   readonly location?: string
 }
 
-async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSignal): Promise<Sent> {
+async function sendOnce(asked: HttpRequest, way: Way, signal: AbortSignal): Promise<Sent> {
   const url = urlOf(asked.url)
-  const addresses = await allowedAddressesOf(url, allowed)
+  const addresses = await allowedAddressesOf(url, way)
   if (asked.unsent) return { answer: { status: 0, body: '' } }
   // The addresses were checked, so the name must not be resolved again.
   const resolved: LookupFunction = (_name, { all }, done) => {
@@ -70,9 +83,12 @@ async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSigna
   const open = url.protocol === 'https:' ? secure : plain
   let connected = false
   try {
+    const options = { method, headers: { 'user-agent': 'quorate', ...headers, ...length }, signal }
+    const request = way.proxy
+      ? await requestThrough(way.proxy, url, options)
+      : open(url, { ...options, lookup: resolved, agent: false })
     return await new Promise<Sent>((resolve, reject) => {
-      const options = { method, headers: { ...headers, ...length }, signal, lookup: resolved, agent: false }
-      const request = open(url, options, (response) => void read(response, asked).then(resolve, reject))
+      request.once('response', (response) => void read(response, asked).then(resolve, reject))
       request.once('error', reject)
       request.once('socket', (socket) =>
         socket.once(url.protocol === 'https:' ? 'secureConnect' : 'connect', () => (connected = true)),
@@ -81,7 +97,9 @@ async function sendOnce(asked: HttpRequest, allowed: Allowed, signal: AbortSigna
     })
   } catch (error) {
     if (error instanceof ActionError || error instanceof UnknownOutcomeError || signal.aborted) throw error
-    const why = `${method} ${shown(url)} got no answer: ${messageOf(error) || errorCodeOf(error)}.`
+    const code = errorCodeOf(error)
+    const through = way.proxy ? ` through the proxy ${way.proxy.host}` : ''
+    const why = `${method} ${shown(url)} got no answer${through}: ${messageOf(error) || code}${authorityHint(code)}.`
     if (connected && !asked.reads)
       throw new UnknownOutcomeError(`${why} The server may have received the request.`)
     throw new ActionError(`${why}${asked.reads ? '' : ' Nothing was sent.'}`)
@@ -103,21 +121,28 @@ interface Address {
   readonly family: number
 }
 
-async function allowedAddressesOf(url: URL, allowed: Allowed): Promise<readonly Address[]> {
+async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<readonly Address[]> {
   const name = url.hostname.replace(/^\[|\]$/g, '')
   const family = isIP(name)
   const found =
     family === 0
       ? await lookup(name, { all: true }).catch((error: NodeJS.ErrnoException) => {
+          // In many networks only the proxy resolves public names.
+          if (proxy) return []
           throw new ActionError(
             `${name} cannot be resolved: ${error.code ?? error.message}. Nothing was sent.`,
           )
         })
       : [{ address: name, family }]
   const usable = allowed.name(name) ? found : found.filter(({ address }) => allowed.address(address))
-  if (usable.length > 0) return usable
+  // A proxy chooses the address itself, so all of them must be allowed.
+  const isAllowed =
+    found.length === 0
+      ? allowed.unresolved || allowed.name(name)
+      : usable.length >= (proxy ? found.length : 1)
+  if (isAllowed) return usable
   throw new RefusedError(
-    `This worker sends no requests to ${name} (${found.map(({ address }) => address).join(', ')}). Allow it in QUORATE_HTTP if that is meant.`,
+    `This worker sends no requests to ${name} (${found.map(({ address }) => address).join(', ') || 'address unknown'}). Allow it in QUORATE_HTTP if that is meant.`,
   )
 }
 

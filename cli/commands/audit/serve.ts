@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { codeOf } from '../../../audit/record/failure.ts'
-import { bareAddress } from '../../../dsl/util/address.ts'
+import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp } from '../../home.ts'
@@ -49,6 +49,10 @@ proxy with a login in front, and pass its host name as --name.`,
         throw listenError(error, port)
       })
       terminal.out(flags.on('json') ? JSON.stringify({ url: site.url }) : `The record: ${site.url}`)
+      if (!isLoopback(new URL(site.url).hostname))
+        terminal.err(
+          'Warning: the pages have no login, and other machines can reach this address. Put a login before them: docs/deploy.md.',
+        )
       const interrupt = onInterrupt()
       if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
       interrupt.release()

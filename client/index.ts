@@ -1,0 +1,103 @@
+// The module `quorate/client`.
+import { existsSync } from 'node:fs'
+import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
+import { openConnection } from './connection.ts'
+import { cancelRun, decide } from './decide.ts'
+import { Rejected } from './errors.ts'
+import { planText, readPlan } from './plan-file.ts'
+import { planRun } from './plan-run.ts'
+import { describeRun, type RunSnapshot } from './run.ts'
+import { openSigningKey } from './signing.ts'
+import { type StartRequest, startRun } from './start-run.ts'
+import { watchRun } from './watch-run.ts'
+
+export type * from './api.ts'
+export { Rejected, Unreachable } from './errors.ts'
+
+/** Connects to the Temporal server that the workers use. */
+export async function connect({ by, settings = process.env, key }: ClientOptions): Promise<Client> {
+  if (!by) throw new Rejected('`connect` needs "by": the person or program that the record will name.')
+  if (key && !existsSync(key.file))
+    throw new Rejected(`${key.file} does not exist. \`quorate key\` creates a key.`)
+  const signed = key ? { sign: openSigningKey(key.file, key.signer) } : {}
+  const connection = await openConnection({ environment: settings })
+  const start = (request: Omit<StartRequest, 'by'>, { reason, wait = false, key: once }: StartOptions = {}) =>
+    startRun(connection, {
+      ...request,
+      ...clusterIn(request.inputs),
+      by,
+      wait,
+      ...(reason !== undefined && { reason }),
+      ...(once !== undefined && { key: once }),
+    })
+  return {
+    plan: async (runbook, inputs = {}) =>
+      planOf(await planRun(connection, { runbook, inputs, by, ...clusterIn(inputs) })),
+    start: (runbook, inputs = {}, options = {}) => start({ runbook, inputs }, options),
+    async startPlan({ text }, options) {
+      const { plan, pin } = readPlan(text, 'the text of the plan')
+      return start({ runbook: plan.runbook, inputs: plan.given, hash: plan.hash, plan: pin }, options)
+    },
+    show: async (id) => runOf(await describeRun(connection, id)),
+    async *follow(id, options = {}) {
+      let last = ''
+      for await (const update of watchRun(connection, id, options)) {
+        if (update.kind !== 'seen') continue
+        const run = runOf(update.run)
+        const text = JSON.stringify(run)
+        if (text !== last) yield run
+        last = text
+      }
+    },
+    async decide({ id, waiting }, decision, options = {}) {
+      if (waiting === undefined) throw new Rejected(`${id} did not wait for a decision when it was read.`)
+      const { step, ask, hash } = waiting
+      const argument = { ...options, step, ...(ask !== undefined && { ask }), hash, by, door: 'api' }
+      return (await decide(connection, id, decision, argument, signed)).message
+    },
+    cancel: (id) => cancelRun(connection, id),
+    close: () => connection.close(),
+  }
+}
+
+const clusterIn = ({ cluster }: NamedValues) => (typeof cluster === 'string' ? { cluster } : {})
+
+function planOf(plan: Awaited<ReturnType<typeof planRun>>): RunPlan {
+  const { runbook, verdict, steps } = plan
+  return {
+    runbook,
+    ...(verdict.kind === 'refused' && { refused: verdict.why }),
+    steps: steps.map(({ step, summary, depth, happens }) => ({ step, summary, depth, happens })),
+    text: planText(plan),
+  }
+}
+
+function runOf({ id, runbook, open, phase, status, ending }: RunSnapshot): CurrentRun {
+  const waiting = open ? status?.view.waiting : undefined
+  return {
+    id,
+    runbook,
+    open,
+    ...(phase !== undefined && { phase }),
+    ...(status && {
+      steps: status.view.steps.map(({ step, summary, depth, status: state }) => ({
+        step,
+        summary,
+        depth,
+        status: state,
+      })),
+    }),
+    ...(status &&
+      waiting && {
+        waiting: {
+          step: waiting.failure.step,
+          message: waiting.approval?.message ?? waiting.failure.message,
+          offers: waiting.offers,
+          ...(waiting.ask !== undefined && { ask: waiting.ask }),
+          hash: status.run.hash,
+        },
+      }),
+    ...(ending &&
+      (ending.phase === 'done' ? { outputs: ending.result.outputs } : { failure: ending.message })),
+  }
+}

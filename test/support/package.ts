@@ -1,0 +1,19 @@
+import { join } from 'node:path'
+import { packageRoot } from '../../lab/layout.ts'
+import { runCommand } from '../../lab/programs/run-command.ts'
+
+/** Packs the built package into a directory, and returns the file. */
+export async function packInto(directory: string): Promise<string> {
+  const flags = ['--ignore-scripts', '--silent', '--pack-destination', directory]
+  return join(
+    directory,
+    (await runCommand('npm', ['pack', ...flags], { cwd: packageRoot(), timeoutMs: 300_000 })).trim(),
+  )
+}
+
+/** Installs the package with npm. `flags` says where. */
+export async function install(file: string, ...flags: readonly string[]): Promise<void> {
+  await runCommand('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', ...flags, file], {
+    timeoutMs: 600_000,
+  })
+}
