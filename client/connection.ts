@@ -2,6 +2,7 @@ import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError } from '@te
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { endpointOf } from '../dsl/util/address.ts'
 import { proxyForGrpc } from '../dsl/util/proxy.ts'
+import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
 import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
@@ -80,18 +81,27 @@ export const withIdentity = (connection: TemporalConnection, identity: string): 
   client: new Client({ connection: connection.client.connection, namespace: connection.namespace, identity }),
 })
 
-/** Throws `Unreachable` when no worker polls for runs. */
-export async function requireWorker(connection: TemporalConnection): Promise<void> {
-  const { client, namespace, address, taskQueue } = connection
+/** Returns the identities of the workers that poll for runs. */
+export async function freshPollers(connection: TemporalConnection): Promise<readonly string[]> {
+  const { client, namespace, taskQueue } = connection
   const { pollers } = await connection.ask(() =>
     client.workflowService.describeTaskQueue({
       namespace,
       taskQueue: { name: taskQueue },
     }),
   )
-  const freshest = Math.max(...(pollers ?? []).map((poller) => Number(poller.lastAccessTime?.seconds ?? 0)))
   // A long poll lasts a minute. An older one belongs to a worker that is gone.
-  if (Date.now() / 1000 - freshest < POLLER_FRESH_SECONDS) return
+  return (pollers ?? [])
+    .filter(
+      ({ lastAccessTime }) => Date.now() / 1000 - Number(lastAccessTime?.seconds ?? 0) < POLLER_FRESH_SECONDS,
+    )
+    .map(({ identity }) => identity ?? '')
+}
+
+/** Throws `Unreachable` when no worker polls for runs. */
+export async function requireWorker(connection: TemporalConnection): Promise<void> {
+  const { address, taskQueue } = connection
+  if ((await freshPollers(connection)).length > 0) return
   throw new Unreachable(
     `No worker polls the task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
   )
@@ -160,7 +170,8 @@ function lazyConnection(options: ConnectionOptions, proxy: string | undefined): 
 
 function unreachable(address: string, error: unknown): Unreachable {
   return new Unreachable(
-    `Temporal does not answer at ${address} (${whyUnreachable(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
+    temporalRefusal(address, messageOf(error)) ??
+      `Temporal does not answer at ${address} (${whyUnreachable(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
     { cause: error },
   )
 }

@@ -34,6 +34,13 @@ export async function provideRedis(say) {
   if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
 }
 
+/** Provides Prometheus and promtool, which only the campaign needs. */
+export async function providePrometheus(say) {
+  const has = (program) => spawnSync(program, ['--version']).status === 0
+  // Since Debian 13 each has a package of its own.
+  for (const program of ['prometheus', 'promtool']) if (!has(program)) await aptInstall(program, say)
+}
+
 /** Provides the Matrix server for the chat tests. */
 async function provideSynapse(say) {
   const { findSynapse, whyNoSynapse } = await import('../dist/lab/programs/synapse-program.js')

@@ -115,15 +115,15 @@ test.each(['1s', '0', '-3s', '10'])('a heartbeat timeout of %s is too short or n
 })
 
 test.each([
-  ['127.0.0.1:9477', { host: '127.0.0.1', port: 9477 }],
+  ['127.0.0.1:9464', { host: '127.0.0.1', port: 9464 }],
   ['[::]:0', { host: '::', port: 0 }],
 ])('listens at %s', (QUORATE_LISTEN, listen) => {
   expect(readConfiguration({ ...home, QUORATE_LISTEN }).listen).toEqual(listen)
 })
 
 test.each([
-  ['QUORATE_LISTEN', '9477', 'HOST:PORT'],
-  ['QUORATE_LISTEN', ':9477', 'HOST:PORT'],
+  ['QUORATE_LISTEN', '9464', 'HOST:PORT'],
+  ['QUORATE_LISTEN', ':9464', 'HOST:PORT'],
   ['QUORATE_LISTEN', 'localhost:70000', 'HOST:PORT'],
   ['QUORATE_LOG', 'yaml', 'text or json'],
   ['QUORATE_STOP_WAIT', '25h', 'a duration of 0s to 24h'],

@@ -129,7 +129,7 @@ const paths = z
 const listenAddress = z.string().transform((text, context): WorkerAddress => {
   const [, host = '', port = ''] = /^(\[.*\]|[^:/]*):(\d+)$/.exec(text.trim()) ?? []
   if (endpointOf(`${host}:${port}`) !== undefined) return { host: bareAddress(host), port: Number(port) }
-  const message = `QUORATE_LISTEN is "${text}", but must be HOST:PORT, like 127.0.0.1:9477 or 0.0.0.0:9477.`
+  const message = `QUORATE_LISTEN is "${text}", but must be HOST:PORT, like 127.0.0.1:9464 or 0.0.0.0:9464.`
   context.addIssue({ code: 'custom', message })
   return z.NEVER
 })

@@ -40,13 +40,13 @@ export async function learnInventory(inventory: Inventory): Promise<Inventory> {
   return inventory
 }
 
-interface InventorySecret {
+export interface InventorySecret {
   /** The path of a key, or the reference to a password. */
   readonly key: string
   readonly learn: () => Promise<unknown>
 }
 
-const secretsOf = cached(({ hosts, clusters }: Inventory): readonly InventorySecret[] => {
+export const secretsOf = cached(({ hosts, clusters }: Inventory): readonly InventorySecret[] => {
   const key = (name: string, file: string | undefined) =>
     file === undefined
       ? []

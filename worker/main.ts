@@ -30,8 +30,8 @@ export async function runWorker(environment: WorkerVariables = process.env): Pro
     if (namesProxy(process.env)) useProxies(process.env)
     learnSettings(environment, configuration)
     if (configuration.breakGlass !== undefined) log('warn', breakGlassWarning(configuration.breakGlass))
-    watching = configuration.listen && (await startWatching(configuration.listen, log))
-    const worker = await startWorker(configuration, log, watching)
+    watching = configuration.listen && (await startWatching(configuration.listen, configuration, log))
+    const worker = await startWorker(configuration, environment, log, watching)
     if (worker.advice !== undefined) log('warn', worker.advice)
     await runUntilSignal(worker, log, readyLine(configuration, watching))
     return 0

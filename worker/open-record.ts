@@ -20,15 +20,16 @@ export interface OpenRecord {
 export async function openRecord(
   { audit, stateDirectory, breakGlass }: Configuration,
   say: (line: string) => void,
+  measured: (store: RecordPort) => RecordPort = (store) => store,
 ): Promise<OpenRecord> {
   let open: Archive | undefined
   const archive = async (): Promise<Archive> => (open ??= await openStore(audit))
   if (breakGlass === undefined) await archive()
   const port = await findHeldBack({
-    store: {
+    store: measured({
       append: async (events) => (await archive()).append(events),
       putBlob: async (content) => (await archive()).putBlob(content),
-    },
+    }),
     directory: join(stateDirectory, 'audit'),
     ...(breakGlass !== undefined && { breakGlass }),
     say,

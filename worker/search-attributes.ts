@@ -67,7 +67,7 @@ export function advice(namespace: string, address: string, error: unknown): stri
  * Returns the command for this server. Temporal Cloud has its own tool:
  * https://docs.temporal.io/self-hosted-guide/visibility/custom-search-attributes.
  */
-function commandFor(namespace: string, address: string): string {
+export function commandFor(namespace: string, address: string): string {
   const cloud = cloudUi(address)
   if (cloud === undefined) {
     const flags = attributeNames.map((name) => `--name ${name} --type Keyword`).join(' ')

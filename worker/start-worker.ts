@@ -1,3 +1,4 @@
+import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '@temporalio/client'
 import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
@@ -7,12 +8,16 @@ import { allowedAddresses } from '../activities/common/http/allowed.ts'
 import { createEnvironment } from '../activities/environment.ts'
 import { readRecovery } from '../audit/report/build.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
+import { packageVersion } from '../activities/common/package-root.ts'
+import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
+import { workerIdentity } from '../dsl/util/worker-identity.ts'
+import { secretPlaces, tooOpenRemedy, whyTooOpen } from './secret-files.ts'
 import { keepCatalogue } from './keep-catalogue.ts'
 import { createActivities } from './activities.ts'
 import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { startCollecting } from './collecting.ts'
-import type { Configuration, TemporalSettings } from './configuration.ts'
+import type { Configuration, TemporalSettings, WorkerVariables } from './configuration.ts'
 import { loadInventory } from './inventory.ts'
 import { learnChannels, learnInventory } from './known-secrets.ts'
 import { type OpenRecord, openRecord } from './open-record.ts'
@@ -54,17 +59,19 @@ export interface RunningWorker {
  */
 export async function startWorker(
   configuration: Configuration,
+  variables: WorkerVariables,
   log: WorkerLog,
   watching?: Watching,
 ): Promise<RunningWorker> {
   const say = (line: string): void => log('warn', line)
-  await loadInventory(configuration.inventory)
+  const inventory = await loadInventory(configuration.inventory)
   policyWarnings(await loadPolicy(configuration.policy)).forEach(say)
-  await channelsOf(configuration)
+  const places = secretPlaces(variables, inventory, await channelsOf(configuration))
+  for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
   installRuntime(temporalLogger(log))
   const connection = await connect(configuration.temporal)
   try {
-    const record = await openRecord(configuration, say)
+    const record = await openRecord(configuration, say, watching?.record)
     return await serve(configuration, { connection, record, say, log, watching }).catch(
       async (error: unknown) => {
         await record.close()
@@ -104,12 +111,15 @@ async function serve(
   own.problems.forEach(say)
   own.warnings.forEach(say)
   const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
-  const environment = createEnvironment({
+  const plain = createEnvironment({
     kinds,
     loadInventory: async () => learnInventory(await loadInventory(inventory)),
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
+  const environment: typeof plain = watching
+    ? { ...plain, hosts: (current) => watching.hosts(plain.hosts(current)) }
+    : plain
   const client = new Client({ connection, namespace })
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])
@@ -137,12 +147,13 @@ async function serve(
     connection,
     namespace,
     taskQueue,
+    identity: workerIdentity(process.pid, hostname(), packageVersion()),
     workflowBundle: { codePath },
     activities: createActivities({
       ...shared,
       environment,
       refuseOutdated,
-      hooks: [stopping.hook, logSteps(log)],
+      hooks: [stopping.hook, logSteps(log), ...(watching ? [watching.steps] : [])],
       policy: () => loadPolicy(configuration.policy),
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),
@@ -158,6 +169,11 @@ async function serve(
     maxHeartbeatThrottleInterval: '1s',
     shutdownForceTime: '15s',
   })
+  await watching?.polling({
+    client,
+    archive: () => record.archive(),
+    inventory: () => environment.inventory(),
+  })
   const collecting = startCollecting(configuration, client, () => record.archive(), {
     say,
     onEnded: (row) => logRunEnd(row, log),
@@ -165,12 +181,6 @@ async function serve(
   const listing = keepCatalogue({ ...shared, inventory: () => environment.inventory() })
   const ended = runThenClose(worker, [listing, environment, collecting, record, connection])
   ended.catch(() => undefined)
-  await watching?.polling({
-    client,
-    namespace,
-    archive: () => record.archive(),
-    inventory: () => environment.inventory(),
-  })
   const stop = async (): Promise<void> => {
     watching?.stopping()
     await Promise.race([stopping.begin(), ended])
@@ -218,7 +228,8 @@ async function connect({ address, tls, apiKey, metadata }: TemporalSettings): Pr
     })
   } catch (error) {
     throw new UnreachableError(
-      `Temporal does not answer at ${address} (${reasonOf(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
+      temporalRefusal(address, messageOf(error)) ??
+        `Temporal does not answer at ${address} (${reasonOf(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
       { cause: error },
     )
   }

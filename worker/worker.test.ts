@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
 import { noAfterSteps } from '../dsl/inventory/inventory.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -289,6 +289,42 @@ describe('the process', () => {
     expect(said()).toBe(
       `Ready. Polls the task queue "quorate" at ${address} (default), with the inventory ${join(directory, 'inventory.yaml')}.\n`,
     )
+  })
+
+  test('serves its health and metrics, logs JSON, and warns of a key that all may read', async () => {
+    const key = join(directory, 'pager.key')
+    writeFileSync(key, 'the key of the pager\n')
+    chmodSync(key, 0o644)
+    const channels = join(directory, 'channels.yaml')
+    writeFileSync(
+      channels,
+      `channels: { pager: { url: 'file:pages', format: pagerduty, key: 'file:${key}' } }`,
+    )
+    const settings = { QUORATE_LISTEN: '127.0.0.1:0', QUORATE_LOG: 'json', QUORATE_NOTIFY: channels }
+    const { child, said, ended } = run({ TEMPORAL_ADDRESS: address, ...settings })
+    while (!said().includes('Ready') && child.exitCode === null) await sleep(50)
+    const [url] = /http:[^"]+/.exec(said()) ?? []
+    const get = async (path: string) => {
+      const answer = await fetch(`${url}${path}`)
+      return `${answer.status} ${await answer.text()}`
+    }
+    expect(await get('/healthz')).toBe('200 ok\n')
+    expect(await get('/readyz')).toBe('200 worker: polling\ntemporal: ok\nrecord: ok\ninventory: ok\n')
+    expect(await get('/metrics')).toMatch(
+      /^quorate_cluster_info\{cluster="demo",kind="etcd",tls="false"\} 1$/m,
+    )
+    expect(await get('/other')).toMatch(/^404 /)
+    child.kill('SIGTERM')
+    expect(await ended).toBe(0)
+    expect(
+      said()
+        .trim()
+        .split('\n')
+        .map((line): unknown => JSON.parse(line)),
+    ).toMatchObject([
+      { level: 'warn', message: expect.stringContaining(`${key} has a secret, and its mode 644`) },
+      { level: 'info', message: expect.stringMatching(/^Ready/) },
+    ])
   })
 
   test('says in one sentence that Temporal cannot be reached', async () => {

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
 /** Returns the root directory of the package, for code in the sources and in `dist/`. */
@@ -8,4 +8,12 @@ export function packageRoot(from: string = import.meta.dirname): string {
   if (parent === from)
     throw new Error(`No package.json above ${import.meta.dirname}: the installation is incomplete.`)
   return packageRoot(parent)
+}
+
+/** Returns the version of Quorate. */
+export function packageVersion(): string {
+  const { version }: { readonly version: string } = JSON.parse(
+    readFileSync(join(packageRoot(), 'package.json'), 'utf8'),
+  )
+  return version
 }

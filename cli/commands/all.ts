@@ -6,6 +6,7 @@ import { cancel, decisions } from './decisions.ts'
 import { completionCommand } from './completion.ts'
 import { demo } from './demo.ts'
 import { docs } from './docs.ts'
+import { doctor } from './doctor.ts'
 import { fleet } from './fleet.ts'
 import { helpCommand } from './help.ts'
 import { inventoryCheck } from './inventory-check.ts'
@@ -33,6 +34,7 @@ export const commands: readonly Command[] = [
   up,
   down,
   worker,
+  doctor,
   newCommand,
   lint,
   test,

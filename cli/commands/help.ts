@@ -93,7 +93,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
-  'Set up': ['inventory', 'worker', 'key', 'chatops', 'completion'],
+  'Set up': ['inventory', 'worker', 'doctor', 'key', 'chatops', 'completion'],
   Read: ['docs', 'help', 'version'],
 }
 

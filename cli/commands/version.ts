@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { packageRoot } from '../../activities/common/package-root.ts'
+import { packageVersion } from '../../activities/common/package-root.ts'
 import type { Command } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 
@@ -11,8 +9,7 @@ export const version: Command = {
   flags: {},
   positionals: { min: 0, max: 0 },
   run({ terminal, flags }) {
-    const text = readFileSync(join(packageRoot(), 'package.json'), 'utf8')
-    const { version: own }: { readonly version: string } = JSON.parse(text)
+    const own = packageVersion()
     terminal.out(flags.on('json') ? JSON.stringify({ version: own }) : `quorate ${own}`)
     return Promise.resolve(exitCodes.done)
   },

@@ -1,0 +1,72 @@
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from '@jest/globals'
+import { quorate } from '../test/support/command.ts'
+import type { DoctorFinding } from './doctor/finding.ts'
+import { judgeWorkers } from './doctor/temporal.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-doctor-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+function written(name: string, text: string): string {
+  writeFileSync(join(directory, name), text)
+  chmodSync(join(directory, name), 0o644)
+  return join(directory, name)
+}
+
+written('key', 'no key')
+const environment = {
+  QUORATE_HOME: directory,
+  TEMPORAL_ADDRESS: '127.0.0.1:1',
+  QUORATE_NOTIFY: `ops=http://127.0.0.1:1/a-secret-path-of-a-hook log=file:${directory}/missing/log`,
+  QUORATE_INVENTORY: written(
+    'inventory.yaml',
+    'inventory: 1\nhosts:\n  h1: { address: 127.0.0.1, ssh: { user: ops, port: 1, identity: key, knownHosts: key } }\n',
+  ),
+}
+
+async function doctor(settings: Readonly<Record<string, string>> = {}) {
+  const { code, out } = await quorate(['doctor', '--json'], { ...environment, ...settings })
+  const { findings } = JSON.parse(out) as { findings: DoctorFinding[] }
+  expect(findings.filter(({ state, remedy }) => (state === 'ok') !== (remedy === ''))).toEqual([])
+  return { code, out, states: findings.map(({ check, state }) => `${check} ${state}`) }
+}
+
+test('goes on after each problem, says what it could not see, and makes no file', async () => {
+  const { code, out, states } = await doctor()
+  expect(states).toEqual([
+    'settings ok',
+    'temporal problem',
+    'workers unknown',
+    'record unknown',
+    'keys warning',
+    'notices unknown',
+    'notices problem',
+    'hosts problem',
+  ])
+  expect(code).toBe(4)
+  expect(out).toContain('mode 644')
+  expect(out).not.toContain('a-secret-path')
+  expect(readdirSync(directory).toSorted()).toEqual(['inventory.yaml', 'key'])
+})
+
+test('with invalid settings all else is unknown', async () => {
+  const { code, states } = await doctor({ QUORATE_LOG: 'xml' })
+  expect(states.filter((state) => !state.endsWith('unknown'))).toEqual(['settings problem'])
+  expect([code, states.length]).toEqual([1, 7])
+})
+
+test('refuses a host that the inventory lacks', async () => {
+  expect(await quorate(['doctor', '--host', 'h2'], environment)).toMatchObject({ code: 2 })
+})
+
+test.each([
+  [[], ['problem']],
+  [
+    ['1@a quorate/0.3.0', '2@b quorate/0.4.0', '3@c'],
+    ['ok', 'warning', 'unknown'],
+  ],
+])('the workers %j', (identities, states) => {
+  expect(judgeWorkers(identities, 'quorate', '0.3.0').map(({ state }) => state)).toEqual(states)
+})

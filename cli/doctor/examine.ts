@@ -1,0 +1,130 @@
+import { catalogue } from '../../activities/catalogue.ts'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import type { TemporalConnection } from '../../client/connection.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { policyWarnings } from '../../dsl/policy/policy-warnings.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { readChannels } from '../../worker/channels.ts'
+import { type Configuration, readConfiguration } from '../../worker/configuration.ts'
+import { learnChannels, learnInventory, learnSettings } from '../../worker/known-secrets.ts'
+import { loadOwn } from '../../worker/own-actions.ts'
+import { loadPolicy } from '../../worker/policy.ts'
+import { unknownName } from '../command.ts'
+import { withConnection } from '../connection.ts'
+import { loadInventory } from '../../worker/inventory.ts'
+import { asSaid, type DoctorCheck, type DoctorFinding, findingsOf } from './finding.ts'
+import { checkHosts } from './hosts.ts'
+import { checkKeys } from './keys.ts'
+import { checkNotices } from './notices.ts'
+import { checkRecord } from './record.ts'
+import { checkTemporal, checkWorkers } from './temporal.ts'
+
+export interface Examination {
+  /** The variables of a worker. */
+  readonly environment: NodeJS.ProcessEnv
+  /** The hosts to log in to. All if it is empty. */
+  readonly hosts: readonly string[]
+  /** Set if each channel is to get a test notice: the person who asks for it. */
+  readonly sender: string | undefined
+}
+
+const order: readonly DoctorCheck[] = [
+  'settings',
+  'temporal',
+  'workers',
+  'record',
+  'keys',
+  'notices',
+  'hosts',
+]
+
+const settings = findingsOf('settings')
+
+/** Checks an installation. Each check has at least one finding. Throws `UsageError` for an unknown host. */
+export async function examine(asked: Examination): Promise<readonly DoctorFinding[]> {
+  const findings: DoctorFinding[] = []
+  /** Makes a finding of an error, so that the other checks go on. */
+  const tried = async <Value>(
+    check: DoctorCheck,
+    state: 'problem' | 'unknown',
+    work: () => Value | Promise<Value>,
+  ) => {
+    try {
+      return await work()
+    } catch (error) {
+      findings.push(findingsOf(check)[state](messageOf(error), asSaid))
+      return undefined
+    }
+  }
+  const add = (check: DoctorCheck, work: () => Promise<readonly DoctorFinding[]>) =>
+    tried(check, 'unknown', async () => findings.push(...(await work())))
+
+  const { environment } = asked
+  const configuration = await tried('settings', 'problem', () => readConfiguration(environment))
+  if (configuration) {
+    learnSettings(environment, configuration)
+    const inventory = await tried('settings', 'problem', () => readInventory(configuration, findings))
+    const hosts = inventory && chosenHosts(inventory, asked.hosts)
+    await tried('settings', 'problem', async () => findings.push(...(await checkFiles(configuration))))
+    const channels = await tried('notices', 'problem', async () =>
+      learnChannels(await readChannels(configuration.notify, process.cwd())),
+    )
+    const withTemporal = async (connection: TemporalConnection): Promise<true> => {
+      const found = await checkTemporal(connection)
+      findings.push(...found)
+      const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
+      if (usable) await add('workers', () => checkWorkers(usable))
+      await add('record', () => checkRecord(configuration, usable))
+      return true
+    }
+    const withServers = async (): Promise<void> => {
+      if (await tried('temporal', 'problem', () => withConnection({ environment }, withTemporal))) return
+      await add('record', () => checkRecord(configuration, undefined))
+    }
+    await Promise.all([
+      withServers(),
+      add('keys', () => checkKeys(environment, inventory, channels ?? {})),
+      channels && add('notices', () => checkNotices(channels, asked.sender)),
+      inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
+    ])
+  }
+  const all = order.flatMap((check) => {
+    const found = findings.filter((one) => one.check === check)
+    return found.length > 0
+      ? found
+      : findingsOf(check).unknown('This could not be checked.', 'Mend the problems above first.')
+  })
+  return secrets.json(all)
+}
+
+async function readInventory(
+  { inventory: file }: Configuration,
+  findings: DoctorFinding[],
+): Promise<Inventory> {
+  const inventory = await loadInventory(file)
+  const { hosts, clusters } = inventory
+  findings.push(
+    settings.ok(
+      `${file} is valid. Hosts: ${Object.keys(hosts).length}, clusters: ${Object.keys(clusters).length}.`,
+    ),
+  )
+  return learnInventory(inventory)
+}
+
+function chosenHosts({ hosts }: Inventory, named: readonly string[]): readonly string[] {
+  const names = Object.keys(hosts)
+  const wrong = named.find((name) => !Object.hasOwn(hosts, name))
+  if (wrong !== undefined) throw unknownName('host', wrong, names)
+  return named.length === 0 ? names : [...new Set(named)]
+}
+
+async function checkFiles({ policy, actions }: Configuration): Promise<readonly DoctorFinding[]> {
+  const own = await loadOwn(actions, catalogue)
+  const lint = 'Correct the file. `quorate lint` checks it.'
+  return [
+    ...own.problems.map((text) => settings.problem(text, lint)),
+    ...[...own.warnings, ...policyWarnings(await loadPolicy(policy))].map((text) =>
+      settings.warning(text, lint),
+    ),
+  ]
+}

@@ -1,0 +1,59 @@
+import { createHosts, type Hosts } from '../../activities/host/ssh/hosts.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { type DoctorFinding, findingsOf } from './finding.ts'
+
+const { ok, problem } = findingsOf('hosts')
+
+const atOnce = 8
+
+/** Logs in to each host, and asks with the rights of a job whether the work directory can be written. Changes nothing. */
+export async function checkHosts(
+  inventory: Inventory,
+  names: readonly string[],
+): Promise<readonly DoctorFinding[]> {
+  const hosts = createHosts(inventory)
+  const found = new Map<string, DoctorFinding | undefined>()
+  const left = names.values()
+  const work = async (): Promise<void> => {
+    for (const name of left) found.set(name, await checkHost(hosts, name))
+  }
+  try {
+    await Promise.all(Array.from({ length: atOnce }, work))
+  } finally {
+    await hosts.close()
+  }
+  const problems = names.flatMap((name) => found.get(name) ?? [])
+  const well = names.length - problems.length
+  const summary = ok(`Hosts that let this user in, and have a place for jobs: ${well} of ${names.length}.`)
+  return well > 0 || names.length === 0 ? [summary, ...problems] : problems
+}
+
+async function checkHost(hosts: Hosts, name: string): Promise<DoctorFinding | undefined> {
+  const host = hosts.host(name)
+  try {
+    const argv = ['sh', '-c', script, 'doctor', host.workDir]
+    const { code, stderr } = await host.exec({ argv, privileged: true, reads: true, timeoutMs: 15_000 })
+    if (code === 0) return undefined
+    return code === unwritable
+      ? problem(
+          `${name}: ${host.workDir} cannot be written.`,
+          'Set ssh.sudo, or correct workDir in the inventory.',
+        )
+      : problem(
+          `${name}: a shell ended with ${code}: ${stderr.trim().slice(-300)}`,
+          'Let the user run `sudo sh`, or correct ssh.sudo in the inventory.',
+        )
+  } catch (error) {
+    return problem(`${name}: ${messageOf(error)}`, `Mend that, and run \`quorate doctor --host ${name}\`.`)
+  }
+}
+
+const unwritable = 73
+
+/** A job makes the directory, so the nearest one that exists counts. */
+const script = String.raw`
+dir=$1
+until [ -e "$dir" ]; do dir=$(dirname -- "$dir"); done
+[ -d "$dir" ] && [ -w "$dir" ] || exit ${unwritable}
+`

@@ -1,0 +1,87 @@
+import { isGrpcServiceError } from '@temporalio/client'
+import { packageVersion } from '../../activities/common/package-root.ts'
+import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
+import { durationText } from '../../dsl/util/duration.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { versionOfWorker } from '../../dsl/util/worker-identity.ts'
+import { attributeNames, commandFor } from '../../worker/search-attributes.ts'
+import { type DoctorFinding, findingsOf } from './finding.ts'
+
+/** gRPC's status codes. */
+const [invalidArgument, notFound] = [3, 5]
+const hasCode = (error: unknown, code: number): boolean =>
+  isGrpcServiceError(error) && Number(error.code) === code
+
+export async function checkTemporal(connection: TemporalConnection): Promise<readonly DoctorFinding[]> {
+  const { ok, warning, problem, unknown } = findingsOf('temporal')
+  const { address, namespace } = connection
+  const service = connection.client.workflowService
+  let kept: string
+  try {
+    const { config } = await connection.ask(() => service.describeNamespace({ namespace }))
+    kept = durationText(Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0) * 1000)
+  } catch (error) {
+    return [
+      hasCode(error, notFound)
+        ? problem(
+            `Temporal at ${address} has no namespace "${namespace}".`,
+            'Correct TEMPORAL_NAMESPACE, or create it with `temporal operator namespace create`.',
+          )
+        : problem(
+            `Temporal at ${address} does not show the namespace "${namespace}": ${messageOf(error)}`,
+            'Check TEMPORAL_NAMESPACE, and the rights of TEMPORAL_API_KEY or of the client certificate.',
+          ),
+    ]
+  }
+  const query = attributeNames.map((name) => `${name} = "-"`).join(' AND ')
+  const attributes = await connection
+    .ask(() => service.countWorkflowExecutions({ namespace, query }))
+    .then(
+      () => [],
+      (error: unknown) =>
+        hasCode(error, invalidArgument)
+          ? warning(
+              'Search attributes are missing, so runs cannot be found by cluster or state.',
+              `Start a worker, or run: ${commandFor(namespace, address)}`,
+            )
+          : unknown(
+              `Runs cannot be listed: ${messageOf(error)}`,
+              "Check the visibility store in the server's log.",
+            ),
+    )
+  return [
+    ok(`Temporal answers at ${address}. Its namespace "${namespace}" keeps ended runs for ${kept}.`),
+    attributes,
+  ].flat()
+}
+
+export async function checkWorkers(connection: TemporalConnection): Promise<readonly DoctorFinding[]> {
+  const workers = await freshPollers(connection)
+  return judgeWorkers(workers, connection.taskQueue, packageVersion())
+}
+
+export function judgeWorkers(
+  identities: readonly string[],
+  queue: string,
+  own: string,
+): readonly DoctorFinding[] {
+  const { ok, warning, problem, unknown } = findingsOf('workers')
+  if (identities.length === 0)
+    return [
+      problem(
+        `No worker polls the task queue "${queue}".`,
+        'Start one with `quorate worker`, or correct QUORATE_TASK_QUEUE.',
+      ),
+    ]
+  return identities.toSorted().map((identity) => {
+    const version = versionOfWorker(identity)
+    const polled = `${identity} has polled "${queue}" within the last 75 s`
+    if (version === own) return ok(`${polled}.`)
+    return version === undefined
+      ? unknown(`${polled}, and does not tell its version.`, `Upgrade it to Quorate ${own}.`)
+      : warning(
+          `${polled}, but this command has version ${own}.`,
+          'Give all workers and commands one version.',
+        )
+  })
+}

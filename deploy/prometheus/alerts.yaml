@@ -1,0 +1,136 @@
+# Alerts for the workers of Quorate. docs/monitor.md explains them; alerts.test.yaml tests them.
+# All workers report the same about runs and clusters, so these rules take one value and never a sum.
+groups:
+  - name: quorate-workers
+    rules:
+      - alert: QuorateNoWorker
+        expr: absent(quorate_worker_ready == 1)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No worker is ready, so no run goes on and no backup is taken.
+          action: Start a worker, or run `quorate doctor` beside one.
+
+      - alert: QuorateWorkerCheckFails
+        expr: quorate_worker_check_ok == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The check "{{ $labels.check }}" of {{ $labels.instance }} fails.
+          action: Read the worker's log, or run `quorate doctor` beside it.
+
+      - alert: QuorateWorkerBlind
+        expr: quorate_worker_knows == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot report on {{ $labels.what }}.'
+          action: Read the worker's log, or run `quorate doctor` beside it.
+
+      - alert: QuorateVersionsDiffer
+        expr: count(count by (version) (quorate_worker_info)) > 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The workers run different versions of Quorate.
+          action: Finish the upgrade. `quorate doctor` lists the workers.
+
+      - alert: QuorateRecordWritesFail
+        expr: increase(quorate_record_writes_total{outcome="failed"}[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} could not write to the record. Without it, runs change nothing.'
+          action: Check the disk or the database of the record. The worker's log has the error.
+
+      - alert: QuorateBreakGlass
+        expr: quorate_record_break_glass == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} lets runs go on without the record.'
+          action: Unset QUORATE_AUDIT_BREAK_GLASS and restart the worker.
+
+      # A counter appears with its first event, which `increase` does not count.
+      - alert: QuorateSshFails
+        expr: |
+          sum by (host) (
+            (quorate_ssh_commands_total{outcome="not_run"} unless quorate_ssh_commands_total offset 15m)
+            or increase(quorate_ssh_commands_total{outcome="not_run"}[15m])
+          ) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: Commands do not reach {{ $labels.host }}.
+          action: Run `quorate doctor --host {{ $labels.host }}` beside a worker.
+
+  - name: quorate-runs
+    rules:
+      - alert: QuorateRunWaits
+        expr: max by (runbook, cluster) (quorate_runs_open{state=~"waiting|paused|unknown"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: A run of {{ $labels.runbook }} stands still. It may have a member down.
+          action: Find it with `quorate runs`, and decide.
+
+      - alert: QuorateRunFailed
+        expr: min by (cluster) (quorate_cluster_failure_age_seconds) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: A run on {{ $labels.cluster }} has ended badly within the last hour.
+          action: Find it with `quorate audit list --cluster {{ $labels.cluster }}`.
+
+  - name: quorate-clusters
+    rules:
+      - alert: QuorateBackupOld
+        expr: min by (cluster) (quorate_cluster_backup_age_seconds) > 26 * 3600
+        labels: { severity: critical }
+        annotations:
+          summary: The last good backup of {{ $labels.cluster }} is older than 26 hours.
+          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}`, and see `quorate schedules`.
+
+      - alert: QuorateBackupUnknown
+        expr: max by (cluster) (quorate_cluster_info{kind="etcd"}) unless on (cluster) quorate_cluster_backup_age_seconds
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: No good backup of {{ $labels.cluster }} is known.
+          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}`, and schedule it.
+
+      - alert: QuorateDrillOld
+        expr: min by (cluster) (quorate_cluster_drill_age_seconds) > 35 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of {{ $labels.cluster }} was restored on trial for 35 days.
+          action: Run etcd-backup-drill, and see `quorate schedules`.
+
+      - alert: QuorateDrillUnknown
+        expr: max by (cluster) (quorate_cluster_info{kind="etcd"}) unless on (cluster) quorate_cluster_drill_age_seconds
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: No good drill of {{ $labels.cluster }} is known.
+          action: Run etcd-backup-drill, and schedule it.
+
+      - alert: QuorateCertificateExpires
+        expr: min by (cluster) (quorate_cluster_certificate_days_left) < 30 >= 7
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate of {{ $labels.cluster }} expires within 30 days.
+          action: etcd-inspect names it. Run that again after the renewal.
+
+      - alert: QuorateCertificateExpiresNow
+        expr: min by (cluster) (quorate_cluster_certificate_days_left) < 7
+        labels: { severity: critical }
+        annotations:
+          summary: A certificate of {{ $labels.cluster }} expires within 7 days, or has expired.
+          action: etcd-inspect names it. Run that again after the renewal.
+
+      - alert: QuorateCertificatesUnknown
+        expr: |
+          max by (cluster) (quorate_cluster_info{kind="etcd", tls="true"})
+          unless on (cluster) (quorate_cluster_certificates_read_age_seconds < 8 * 86400)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificates of {{ $labels.cluster }} were not all read within 8 days.
+          action: Run `quorate run etcd-inspect --cluster {{ $labels.cluster }}`, and schedule it.
