@@ -2,6 +2,7 @@ import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { unescape } from 'node:querystring'
 import { readPassword } from '../activities/etcd/client/token.ts'
+import { resolveSecret } from '../activities/common/redact/secret-value.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { cached } from '../dsl/util/cached.ts'
@@ -51,8 +52,14 @@ export const secretsOf = cached(({ hosts, clusters }: Inventory): readonly Inven
     file === undefined
       ? []
       : [{ key: file, learn: async () => secrets.addLines(name, await readFile(file, 'latin1')) }]
+  const word = (name: string, reference: string | undefined) =>
+    reference === undefined ? [] : [{ key: reference, learn: () => resolveSecret(reference, name) }]
   const all = [
-    ...Object.values(hosts).flatMap(({ name, ssh }) => key(`ssh.identity of ${name}`, ssh.identity)),
+    ...Object.values(hosts).flatMap(({ name, ssh }) => [
+      ...key(`ssh.identity of ${name}`, ssh.identity),
+      ...word(`ssh.passphrase of ${name}`, ssh.passphrase),
+      ...word(`ssh.sudoPassword of ${name}`, ssh.sudoPassword),
+    ]),
     ...Object.values(clusters).flatMap(({ name, tls, backup, auth }) => [
       ...key(`clusters.${name}.tls.key`, tls?.key),
       ...key('age identity', backup?.identity),

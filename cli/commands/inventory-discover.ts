@@ -1,7 +1,6 @@
-import { homedir } from 'node:os'
-import { join, relative, resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
-import type { UnknownHostKeyError } from '../../activities/host/ssh/connect.ts'
+import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'
@@ -28,6 +27,9 @@ everything else that the inventory has. Without a terminal it writes only with -
     },
     cluster: { type: 'string', short: 'c', value: 'NAME', help: 'the name of a new cluster' },
     identity: { type: 'string', value: 'FILE', help: 'the private key for SSH' },
+    passphrase: { type: 'string', value: 'REF', help: 'the passphrase of the key: env:NAME or file:PATH' },
+    'sudo-password': { type: 'string', value: 'REF', help: 'the password for sudo: env:NAME or file:PATH' },
+    'ssh-config': { type: 'string', value: 'FILE', help: 'a file in the place of your SSH configuration' },
     'known-hosts': { type: 'string', value: 'FILE', help: 'the known_hosts file for SSH' },
     yes: {
       type: 'boolean',
@@ -48,14 +50,13 @@ everything else that the inventory has. Without a terminal it writes only with -
     const { sshGiven } = await import('../files/ssh-given.ts')
     const present = await readPresentInventory(file)
     const { ssh, shown } = sshGiven(flags, file, present.content)
-    await ensureKnownHosts(ssh.knownHosts ?? join(homedir(), '.ssh/known_hosts'))
     const discovery = await discover({
       hosts: positionals,
       inventory: present.inventory,
       ssh,
       shown,
       cluster: flags.text('cluster'),
-      trust: (unknown) => trusts(invocation, unknown),
+      trust: { ensureFile: ensureKnownHosts, confirm: (unknown) => trusts(invocation, unknown) },
       onProgress: (line) => terminal.err(line),
     }).catch((error: unknown) => {
       throw withoutSecrets(error)
@@ -80,7 +81,7 @@ function modeOf({ terminal, flags }: Invocation): Mode {
 async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyError): Promise<boolean> {
   if (terminal.keys === undefined || flags.on('json')) return false
   const { fingerprint } = await import('../../activities/host/ssh/known-hosts.ts')
-  const { describeHost } = await import('../../activities/host/ssh/connect.ts')
+  const { describeHost } = await import('../../activities/host/ssh/ssh-words.ts')
   const { addHostKey } = await import('../files/known-hosts-file.ts')
   const shown = `${describeHost(unknown.host)} is new here. It shows the key ${fingerprint(unknown.key)}.`
   if (!(await asks(terminal, `${shown}\nIs that the key of the host?`))) return false

@@ -1,10 +1,12 @@
+import { existsSync } from 'node:fs'
 import { appendFile, mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { UnknownHostKeyError } from '../../activities/host/ssh/connect.ts'
+import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import { knownHostName } from '../../activities/host/ssh/known-hosts.ts'
 
 /** Creates an empty known_hosts file if there is none, as on a machine that has never used SSH. */
 export async function ensureKnownHosts(path: string): Promise<void> {
+  if (existsSync(path)) return
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   await appendFile(path, '', { mode: 0o600 })
 }

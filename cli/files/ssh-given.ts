@@ -1,9 +1,10 @@
 import { homedir } from 'node:os'
 import { dirname, relative, resolve } from 'node:path'
 import type { GivenSsh } from '../../activities/etcd/discover/ssh-target.ts'
-import { absolutePath } from '../../dsl/inventory/inventory-file.ts'
+import { absolutePath, withPath } from '../../dsl/inventory/inventory-file.ts'
+import { secretReference } from '../../dsl/inventory/inventory-schema.ts'
 import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
-import type { Flags } from '../command.ts'
+import { type Flags, UsageError } from '../command.ts'
 
 /** The SSH settings for new hosts: those of the command line, else those that the inventory has for all hosts. */
 export interface SshGiven {
@@ -22,17 +23,34 @@ export function sshGiven(flags: Flags, file: string, content: Values | undefined
   }
   const identity = fileOf('identity', 'identity')
   const knownHosts = fileOf('knownHosts', 'known-hosts')
-  const { user, port, via } = defaults
+  const config = fileOf('config', 'ssh-config')
+  const secretOf = (key: string, flag: string): string | undefined => {
+    const [given, written] = [flags.text(flag), defaults[key]]
+    if (given === undefined)
+      return typeof written === 'string'
+        ? withPath(written, (path) => absolutePath(path, directories))
+        : undefined
+    if (secretReference.test(given)) return withPath(given, (path) => resolve(path))
+    throw new UsageError(`--${flag} takes a reference, env:NAME or file:PATH, and never the secret itself.`)
+  }
+  const passphrase = secretOf('passphrase', 'passphrase')
+  const sudoPassword = secretOf('sudoPassword', 'sudo-password')
+  const { user, port, via, transport, like } = defaults
   return {
     ssh: {
       ...(typeof user === 'string' && { user }),
       ...(typeof port === 'number' && { port }),
       ...(typeof via === 'string' && { via }),
+      ...(transport === 'openssh' && { transport }),
+      ...(typeof like === 'string' && { like }),
+      ...(config !== undefined && { config }),
+      ...(passphrase !== undefined && { passphrase }),
+      ...(sudoPassword !== undefined && { sudoPassword }),
       ...(identity !== undefined && { identity }),
       ...(knownHosts !== undefined && { knownHosts }),
     },
     shown: (path) => {
-      const written = [defaults['identity'], defaults['knownHosts']].find(
+      const written = [defaults['identity'], defaults['knownHosts'], defaults['config']].find(
         (each) => typeof each === 'string' && absolutePath(each, directories) === path,
       )
       if (typeof written === 'string') return written

@@ -26,6 +26,7 @@ export function checkInventory({ content: inventory, fileAt }: JoinedParts): rea
   const check: Check = { fileAt, inventory, problems: [] }
   checkAddresses(check)
   checkVia(check)
+  checkTransport(check)
   for (const [name, hosts] of Object.entries(inventory.groups)) checkGroup(check, name, hosts)
   for (const [name, cluster] of Object.entries(inventory.clusters)) checkCluster(check, name, cluster)
   if (check.problems.length === 0) checkEndpoints(check)
@@ -81,6 +82,31 @@ const maxSuggestions = 10
 function unknownHost({ inventory, problems }: Check, host: string): ProblemDetails {
   const hint = problems.length < maxSuggestions ? suggest(host, Object.keys(inventory.hosts)) : undefined
   return { code: 'UNKNOWN_HOST', message: `There is no host "${host}".`, hint }
+}
+
+/** ssh2 would ignore these keys. An alias for all hosts would lead to one machine. */
+function checkTransport(check: Check): void {
+  const { hosts, defaults } = check.inventory
+  if (defaults.ssh?.alias !== undefined)
+    complain(check, ['defaults', 'ssh', 'alias'], {
+      code: 'WRONG_VALUE',
+      message: 'An alias names one host.',
+      hint: 'Write it under that host. For settings that hosts share, write "like".',
+    })
+  const hasOpenSsh = (name: string) => (hosts[name]?.ssh?.transport ?? defaults.ssh?.transport) === 'openssh'
+  const names = Object.keys(hosts)
+  const unused = [
+    ...(names.length === 0 || names.some(hasOpenSsh) ? [] : [{ path: ['defaults'], ssh: defaults.ssh }]),
+    ...names.flatMap((name) => (hasOpenSsh(name) ? [] : [{ path: ['hosts', name], ssh: hosts[name]?.ssh }])),
+  ]
+  for (const { path, ssh } of unused)
+    for (const key of ['alias', 'like', 'config'] as const)
+      if (ssh?.[key] !== undefined)
+        complain(check, [...path, 'ssh', key], {
+          code: 'WRONG_VALUE',
+          message: `"${key}" is for the ssh of the worker's machine.`,
+          hint: 'Add "transport: openssh".',
+        })
 }
 
 function checkVia(check: Check): void {

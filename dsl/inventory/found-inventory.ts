@@ -45,7 +45,8 @@ export function inventoryWith(present: Values | undefined, found: FoundInventory
 function emptyWith(hosts: readonly FoundHost[]): Values {
   const [first, ...others] = hosts
   const shared = Object.entries(first?.ssh ?? {}).filter(
-    ([key, value]) => others.every(({ ssh }) => same(ssh[key], value)) && !same(sshDefaults[key], value),
+    ([key, value]) =>
+      others.every(({ ssh }) => same(ssh[key], value)) && !same(defaultsOf(first?.ssh)[key], value),
   )
   const defaults = shared.length === 0 ? {} : { defaults: { ssh: Object.fromEntries(shared) } }
   return { inventory: 1, ...defaults, hosts: {}, clusters: {} }
@@ -59,13 +60,17 @@ const sshDefaults: Values = {
   sudo: false,
 }
 
+/** With OpenSSH, what the inventory leaves out comes from the configuration. */
+const defaultsOf = (ssh: Values | undefined): Values =>
+  ssh?.['transport'] === 'openssh' ? { sudo: false } : sshDefaults
+
 const same = (one: Json | undefined, other: Json | undefined): boolean =>
   canonicalText({ value: one ?? null }) === canonicalText({ value: other ?? null })
 
 /** Adds a host. What an inventory already says about reaching a host has just worked, so it stays. */
 function withHost(content: Values, [name, { address, ssh, workDir }]: readonly [string, FoundHost]): Values {
   if (valueAt(content, ['hosts', name]) !== undefined) return content
-  const defaults = { ...sshDefaults, ...mapAt(content, ['defaults', 'ssh']) }
+  const defaults = { ...defaultsOf(ssh), ...mapAt(content, ['defaults', 'ssh']) }
   const own = Object.entries(ssh).filter(([key, value]) => !same(defaults[key], value))
   return withValue(content, ['hosts', name], {
     address,

@@ -18,6 +18,7 @@ import {
   type Host,
   type Inventory,
   noAfterSteps,
+  type OpenSshSettings,
   type SshSettings,
 } from './inventory.ts'
 import { mapValues } from '../util/json.ts'
@@ -103,7 +104,11 @@ function withoutItself(ssh: SshSource | undefined, name: string): SshSource | un
 }
 
 function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
+  const { passphrase, sudoPassword } = ssh
   return {
+    ...(ssh.transport === 'openssh' && { openssh: openSshFrom(ssh, resolve) }),
+    ...(passphrase !== undefined && { passphrase: withPath(passphrase, resolve) }),
+    ...(sudoPassword !== undefined && { sudoPassword: withPath(sudoPassword, resolve) }),
     port: ssh.port ?? 22,
     user: ssh.user ?? 'root',
     identity: resolve(ssh.identity ?? '~/.ssh/id_ed25519'),
@@ -113,6 +118,22 @@ function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
     ...(ssh.copy !== undefined && { copy: ssh.copy }),
   }
 }
+
+function openSshFrom(ssh: SshSource, resolve: Resolve): OpenSshSettings {
+  const { alias, like, config, user, port, identity, knownHosts } = ssh
+  return {
+    ...(config !== undefined && { config: resolve(config) }),
+    ...(alias === undefined ? like !== undefined && { like } : { alias }),
+    ...(user !== undefined && { user }),
+    ...(port !== undefined && { port }),
+    ...(identity !== undefined && { identity: resolve(identity) }),
+    ...(knownHosts !== undefined && { knownHosts: resolve(knownHosts) }),
+  }
+}
+
+/** Changes the path in a reference to a secret, if it has one. */
+export const withPath = (reference: string, resolve: Resolve): string =>
+  reference.startsWith('file:') ? `file:${resolve(reference.slice('file:'.length))}` : reference
 
 /** Removes `.` and `..` as well. */
 export function absolutePath(path: string, { baseDirectory, home }: Directories): string {

@@ -30,7 +30,35 @@ const vars = z
     'Values of your own, for expressions and your actions. Runs and the record keep them: for a secret write env:NAME or file:PATH.',
   )
 
+/** A reference to a secret. */
+export const secretReference = /^(env|file):.+/
+
+const sshSecret = z
+  .string()
+  .regex(secretReference, { error: 'Write a reference to the secret: env:NAME or file:PATH.' })
+
+const sshName = z.string().regex(/^\w[\w.:+-]{0,254}$/, {
+  error: 'A name for ssh has at most 255 letters, digits, ".", ":", "+", "_" and "-".',
+})
+
 const ssh = z.strictObject({
+  transport: z
+    .enum(['ssh2', 'openssh'])
+    .describe(
+      '"ssh2": the built-in client, which reads no SSH configuration. "openssh": the ssh of the worker\'s machine with its configuration, for certificates, hardware keys and ProxyCommand. Default: "ssh2".',
+    )
+    .optional(),
+  alias: sshName.describe('For openssh: the name that you type after ssh. Default: the address.').optional(),
+  like: sshName
+    .describe(
+      'For openssh, without "alias": a name whose SSH settings hold for this host, at its own address.',
+    )
+    .optional(),
+  config: z
+    .string()
+    .min(1)
+    .describe("For openssh: a file in the place of the user's SSH configuration, relative to the inventory.")
+    .optional(),
   user: z.string().min(1).optional(),
   port: port.optional(),
   identity: z
@@ -38,9 +66,11 @@ const ssh = z.strictObject({
     .min(1)
     .describe("A private key file on the worker's machine, relative to the inventory.")
     .optional(),
+  passphrase: sshSecret.describe('The passphrase of the key: env:NAME or file:PATH.').optional(),
   knownHosts: z.string().min(1).describe('A known_hosts file, relative to the inventory.').optional(),
   via: z.string().describe('The name of a host to connect through.').optional(),
-  sudo: z.boolean().describe('Whether commands that change something run with "sudo -n".').optional(),
+  sudo: z.boolean().describe('Whether commands that change something run with sudo.').optional(),
+  sudoPassword: sshSecret.describe('The password for sudo: env:NAME or file:PATH.').optional(),
   copy: z
     .enum(['auto', 'relay'])
     .describe(

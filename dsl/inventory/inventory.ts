@@ -3,18 +3,38 @@ import type { Values } from '../util/json.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 
+/** What the inventory tells this machine's `ssh` about a host. Its configuration has the rest. */
+export interface OpenSshSettings {
+  /** A file that takes the place of the user's configuration. */
+  readonly config?: string
+  /** The name of the host for `ssh`. Default: its address. */
+  readonly alias?: string
+  /** A name whose settings hold for the host, at the host's own address. */
+  readonly like?: string
+  readonly user?: string
+  readonly port?: number
+  readonly identity?: string
+  readonly knownHosts?: string
+}
+
 export interface SshSettings {
+  /** Set for `transport: openssh`. The port, the user and the two files below may then be defaults that do not hold. */
+  readonly openssh?: OpenSshSettings
   readonly port: number
   readonly user: string
   /** A private key file on the worker's machine. */
   readonly identity: string
   readonly knownHosts: string
+  /** A reference to the passphrase of the key: `env:NAME` or `file:PATH`. */
+  readonly passphrase?: string
   /** The address under which `knownHosts` has the host's key. Default: the address of the host. */
   readonly keyOf?: string
   /** The name of a host to connect through. */
   readonly via?: string
-  /** True if commands that change something run with `sudo -n`. */
+  /** True if commands that change something run with sudo. */
   readonly sudo: boolean
+  /** A reference to the password for sudo. */
+  readonly sudoPassword?: string
   /** `relay` if copies to and from this host always go through the worker. Default `auto`. */
   readonly copy?: 'auto' | 'relay'
 }

@@ -1,13 +1,22 @@
-import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt, InputError } from '../../common/failure.ts'
 import { turns } from '../../common/turns.ts'
+import { destinationOf } from '../../host/ssh/ssh-words.ts'
 import { type Answered, askHost } from './ask-host.ts'
 import { type AskedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
 import { type Discovery, discoveryOf } from './discovery.ts'
 import { logIn, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
 import type { Silent } from './remarks.ts'
-import { type GivenSsh, parseTarget, type SshRoute, findSshRoute } from './ssh-target.ts'
+import {
+  type GivenSsh,
+  knownRoute,
+  type NamedMember,
+  parseTarget,
+  routeLike,
+  type SshRoute,
+  findSshRoute,
+} from './ssh-target.ts'
 
 export interface DiscoverOptions {
   /** Hosts as a person names them: `[USER@]ADDRESS[:PORT]`, or a host of the inventory. */
@@ -45,14 +54,15 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
     )
   const inTurn = turns()
   // Questions of several hosts must not mix.
-  const asking: Asking = { ...options, trust: (unknown) => inTurn(() => options.trust(unknown)), silent: [] }
+  const confirm: Trust['confirm'] = (unknown) => inTurn(() => options.trust.confirm(unknown))
+  const asking: Asking = { ...options, trust: { ...options.trust, confirm }, silent: [], tried: new Set() }
   const users = usersOf(options.hosts)
   const named = await Promise.all(options.hosts.map((host, at) => wayOf(options, host, users[at])))
   const hosts: NamedHost[] = []
   try {
     await askAll(asking, hosts, named, true)
     if (hosts.length === 0) throw new ActionError(asking.silent.map(({ why }) => why).join('\n'))
-    for (let next = othersOf(asking, hosts); next.length > 0; next = othersOf(asking, hosts))
+    for (let next = await othersOf(asking, hosts); next.length > 0; next = await othersOf(asking, hosts))
       await askAll(asking, hosts, next, false)
     return {
       ...discoveryOf({ ...options, hosts, silent: asking.silent, nowMs: Date.now() }),
@@ -78,6 +88,8 @@ function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
 interface Asking extends DiscoverOptions {
   /** Hosts that did not answer. */
   readonly silent: Silent[]
+  /** The addresses of members whose hosts were asked. */
+  readonly tried: Set<string>
 }
 
 /** A host that has answered, by its name in the inventory. */
@@ -97,18 +109,12 @@ async function wayOf(
   user: string | undefined,
 ): Promise<SshRoute> {
   const own = Object.hasOwn(inventory.hosts, text) ? inventory.hosts[text] : undefined
-  if (own) return knownWay(inventory, own)
+  if (own) return knownRoute(inventory, own)
   const target = parseTarget(text)
   const way = await findSshRoute({ ...target, ...(user !== undefined && { user }) }, ssh)
   const known = knownHost(inventory, [target.address, way.host.address], way.host.ssh.port)
-  return known && target.user === undefined ? knownWay(inventory, known) : withVia(inventory, way)
+  return known && target.user === undefined ? knownRoute(inventory, known) : withVia(inventory, way)
 }
-
-const knownWay = ({ hosts }: DiscoverOptions['inventory'], host: Host): SshRoute => ({
-  host,
-  identities: [host.ssh.identity],
-  via: hosts,
-})
 
 /** The hosts of the inventory may be on the way to others, by `defaults.ssh.via`. */
 const withVia = ({ hosts }: DiscoverOptions['inventory'], way: SshRoute): SshRoute => ({
@@ -124,7 +130,7 @@ async function askAll(
 ): Promise<void> {
   const answers = await Promise.all(
     ways.map(async (way) => {
-      asking.onProgress(`asking ${way.host.ssh.user}@${way.host.address} …`)
+      asking.onProgress(`asking ${destinationOf(way.host)} …`)
       const answer = await attempt(async () => {
         const session = await logIn(way, asking.trust)
         try {
@@ -141,8 +147,13 @@ async function askAll(
   )
   for (const answered of answers.flat()) {
     // The same host may be named twice, by its name and by its address.
-    if (hosts.some((host) => isSame(host, answered))) await answered.session.close()
-    else hosts.push({ ...answered, named, name: nameOf(asking, hosts, answered) })
+    const same = hosts.find((host) => isSame(host, answered))
+    if (same === undefined) hosts.push({ ...answered, named, name: nameOf(asking, hosts, answered) })
+    else await answered.session.close()
+    if (same && !named && !isAt(same, answered.address)) {
+      const why = `the login leads to ${same.name}. Name this host too, as you do for ssh`
+      asking.silent.push({ host: answered.host, via: answered.session.via, why })
+    }
   }
 }
 
@@ -170,22 +181,26 @@ function nameOf(
 }
 
 /** Returns the ways to hosts of members that have not been asked. They are reached like the host that named them. */
-function othersOf({ inventory, silent }: Asking, hosts: readonly NamedHost[]): readonly SshRoute[] {
-  const tried = new Set(silent.map(({ host }) => host.address))
+async function othersOf(asking: Asking, hosts: readonly NamedHost[]): Promise<readonly SshRoute[]> {
+  const { inventory, silent, tried, ssh } = asking
+  for (const { host } of silent) tried.add(host.address)
   const [model] = hosts
   if (model === undefined || hosts.length + silent.length >= mostHosts) return []
-  const addresses = clustersOf(hosts).flatMap(({ seats }) =>
-    seats.flatMap(({ member: { peerUrls }, host }) =>
-      host === undefined ? peerUrls.slice(0, 1).map(hostnameOf) : [],
+  const members = clustersOf(hosts).flatMap(({ seats }) =>
+    seats.flatMap(({ member: { name, peerUrls }, host }): readonly NamedMember[] =>
+      host === undefined ? peerUrls.slice(0, 1).map((url) => ({ name, address: hostnameOf(url) })) : [],
     ),
   )
-  const unknown = [...new Set(addresses)].filter(
-    (address) => address !== '' && !tried.has(address) && !hosts.some((host) => isAt(host, address)),
+  const unknown = [...new Map(members.map((member) => [member.address, member])).values()]
+    .filter(
+      ({ address }) => address !== '' && !tried.has(address) && !hosts.some((host) => isAt(host, address)),
+    )
+    .slice(0, mostHosts - hosts.length - silent.length)
+  return Promise.all(
+    unknown.map((member) => {
+      tried.add(member.address)
+      const known = knownHost(inventory, [member.address], undefined)
+      return known ? knownRoute(inventory, known) : routeLike(model.session, member, ssh)
+    }),
   )
-  return unknown.slice(0, mostHosts - hosts.length - silent.length).map((address) => {
-    const known = knownHost(inventory, [address], undefined)
-    if (known) return knownWay(inventory, known)
-    const host = { ...model.host, name: address.replace(/[^A-Za-z0-9._-]+/g, '-'), address }
-    return { host, identities: [host.ssh.identity], via: model.session.via }
-  })
 }

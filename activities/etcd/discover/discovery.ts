@@ -1,11 +1,13 @@
 import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
-import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/inventory.ts'
+import { withPath } from '../../../dsl/inventory/inventory-file.ts'
 import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
 import { type AskedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
 import { addressOf, drawCluster, managersOf, type ToldValue } from './draw-cluster.ts'
 import { hostNames } from './host-entries.ts'
 import { clusterNames, freeName } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
+import { type HowLoggedIn, sshRemarks } from './ssh-remarks.ts'
 import type { Remark } from './told.ts'
 
 /** Everything that hosts and members told. */
@@ -24,7 +26,7 @@ interface Answers {
     readonly host: Host
     /** True if the person has named it. */
     readonly named: boolean
-    readonly session: { readonly via: Readonly<Record<string, Host>> }
+    readonly session: HowLoggedIn & { readonly via: Readonly<Record<string, Host>> }
   })[]
   readonly silent: readonly Silent[]
   readonly inventory: Pick<Inventory, 'hosts' | 'clusters'>
@@ -61,6 +63,9 @@ export function discoveryOf(answers: Answers): Discovery {
       ...drawn.flatMap(({ cluster, name, certificate }) => clusterRemarks(name, cluster, certificate)),
       ...silentRemarks(silent, new Set([...absent.values()].map(([, host]) => host))),
       ...hostRemarks({ hosts, clusters, bare: bareSpares(hosts, described, drawn) }),
+      ...sshRemarks(
+        hosts.map(({ name, host, session }) => ({ name, isOpenSsh: !!host.ssh.openssh, how: session })),
+      ),
     ],
     certificates: Object.fromEntries(
       drawn.flatMap(({ name, certificate }) => (certificate ? [[name, certificate] as const] : [])),
@@ -76,7 +81,7 @@ function obstacleIn(clusters: readonly SeenCluster[]): string {
   const hidden = guessed.find(({ etcd }) => etcd?.process?.directory === '')?.host?.name
   return hidden === undefined
     ? ''
-    : `The members are not known, because this user may not look at etcd on ${hidden}. Log in as root, or let the user run sudo without a password.`
+    : `The members are not known, because this user may not look at etcd on ${hidden}. Log in as root, or let the user run sudo. Name its password with --sudo-password.`
 }
 
 type Entry = readonly [name: string, host: Host]
@@ -125,11 +130,28 @@ function hostEntries(
 }
 
 function hostEntry({ address, workDir, ssh }: Host, shown: Answers['shown']): FoundHost {
-  const { identity, knownHosts, via, ...others } = ssh
-  const files = { identity: shown(identity), knownHosts: shown(knownHosts) }
+  const { openssh, passphrase, sudoPassword, sudo, copy, via } = ssh
+  const { config, alias, like, port, user, identity, knownHosts }: OpenSshSettings = openssh ?? ssh
+  const written = {
+    transport: openssh && 'openssh',
+    config: config && shown(config),
+    alias,
+    like,
+    port,
+    user,
+    sudo,
+    sudoPassword: sudo ? sudoPassword && withPath(sudoPassword, shown) : undefined,
+    copy,
+    identity: identity && shown(identity),
+    passphrase: passphrase && withPath(passphrase, shown),
+    knownHosts: knownHosts && shown(knownHosts),
+    via,
+  }
   return {
     address,
-    ssh: { ...others, ...files, ...(via !== undefined && { via }) },
+    ssh: Object.fromEntries(
+      Object.entries(written).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+    ),
     ...(workDir !== '/var/lib/quorate' && { workDir }),
   }
 }

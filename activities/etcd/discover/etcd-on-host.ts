@@ -168,7 +168,7 @@ function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: bo
     return [
       {
         seen: 'this user may not look at etcd, so what was found is not complete',
-        hint: 'Log in as root, or let the user run sudo without a password, and discover again.',
+        hint: 'Log in as root, or let the user run sudo. Name its password with --sudo-password, and discover again.',
       },
     ]
   return [

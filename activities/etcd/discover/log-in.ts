@@ -1,14 +1,16 @@
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { ActionError, isHostFailure } from '../../common/failure.ts'
-import { UnknownHostKeyError } from '../../host/ssh/connect.ts'
+import { ActionError, attempt, InputError, RefusedError } from '../../common/failure.ts'
+import { LoginRefused } from '../../host/ssh/login.ts'
+import { UnknownHostKeyError } from '../../host/ssh/ssh2-login.ts'
 import { createHosts } from '../../host/ssh/hosts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { partsOf, valuesIn } from './host-look.ts'
+import type { HowLoggedIn } from './ssh-remarks.ts'
 import type { SshRoute } from './ssh-target.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /** A host that this machine has logged in to. */
-export interface LoggedIn {
+export interface LoggedIn extends HowLoggedIn {
   /** With the key and the rights that work there. */
   readonly host: Host
   readonly via: SshRoute['via']
@@ -19,54 +21,97 @@ export interface LoggedIn {
   close(): Promise<void>
 }
 
-/** Asks a person whether the key that a host shows is right. If so, it must be in the known_hosts file afterwards. */
-export type Trust = (unknown: UnknownHostKeyError) => Promise<boolean>
+/** The known_hosts files of this machine. */
+export interface Trust {
+  /** Creates an empty file if there is none. */
+  ensureFile(path: string): Promise<void>
+  /** Asks a person whether the key that a host shows is right. If so, it must be in the file afterwards. */
+  confirm(unknown: UnknownHostKeyError): Promise<boolean>
+}
 
-/** Logs in to a host with the first key that it accepts. Throws the errors of `RemoteHost.exec`. */
+/**
+ * Logs in to a host with ssh2, or else with `ssh`. A person is asked about a host key only if `ssh` does not know it
+ * either. Throws the errors of `RemoteHost.exec`.
+ */
 export async function logIn(way: SshRoute, trust: Trust): Promise<LoggedIn> {
-  const identities = way.identities.length === 0 ? [way.host.ssh.identity] : way.identities
+  if (way.host.ssh.openssh) return logInAs(way, way.host, true)
+  for (const { ssh } of way.isKnown ? [way.host] : [way.host, ...Object.values(way.via)])
+    if (ssh.openssh === undefined) await trust.ensureFile(ssh.knownHosts).catch(() => undefined)
+  try {
+    return await withFirstKey(way)
+  } catch (error) {
+    if (
+      way.fallback &&
+      way.config?.problem === undefined &&
+      (isWrongKey(error) || error instanceof RefusedError)
+    ) {
+      const lacks = error instanceof RefusedError ? 'knows the key of the host' : 'can log in'
+      const other = await logInAs({ ...way, needsOpenSsh: `only ssh ${lacks}` }, way.fallback, true).catch(
+        (failure: unknown) => {
+          if (failure instanceof RefusedError || isWrongKey(failure)) return undefined
+          throw failure
+        },
+      )
+      if (other) return other
+    }
+    if (error instanceof UnknownHostKeyError && (await trust.confirm(error))) return logIn(way, trust)
+    throw error
+  }
+}
+
+/** The agent comes last, because a key file also serves a worker that has no agent. */
+async function withFirstKey(way: SshRoute): Promise<LoggedIn> {
+  const { host, identities } = way
+  if (way.isKnown) return logInAs(way, host, true)
   let refusal: unknown
-  for (const identity of identities) {
-    const host = { ...way.host, ssh: { ...way.host.ssh, identity } }
+  for (const identity of identities.length === 0 ? [host.ssh.identity] : identities) {
     try {
-      return await logInAs(host, way.via, trust)
+      return await logInAs(way, { ...host, ssh: { ...host.ssh, identity } }, false)
     } catch (error) {
       if (!isWrongKey(error)) throw error
       refusal ??= error
     }
   }
-  throw refusal
+  if (!process.env['SSH_AUTH_SOCK']) throw refusal
+  return logInAs({ ...way, byAgent: true }, host, true)
 }
 
-/** True if another key may work. ssh2 calls a refused login `client-authentication`. */
-function isWrongKey(error: unknown): boolean {
-  if (!isHostFailure(error)) return false
-  const { cause } = error
-  const isRefused = cause instanceof Error && 'level' in cause && cause.level === 'client-authentication'
-  return isRefused || /is not a usable private key/.test(error.message)
-}
+/** True if another key may work. */
+const isWrongKey = (error: unknown): boolean => error instanceof LoginRefused || error instanceof InputError
 
-async function logInAs(host: Host, via: SshRoute['via'], trust: Trust): Promise<LoggedIn> {
-  const hosts = createHosts({ file: '', hosts: { ...via, [host.name]: host }, clusters: {} })
+async function logInAs(way: SshRoute, host: Host, agent: boolean): Promise<LoggedIn> {
+  const { via, config, needsOpenSsh, byAgent = false } = way
+  const withSudo = { ...host, ssh: { ...host.ssh, sudo: true } }
+  const hosts = createHosts({ file: '', hosts: { ...via, [host.name]: withSudo }, clusters: {} }, { agent })
   try {
     const remote = hosts.host(host.name)
     const values = await login(remote)
     const isRoot = values('id')[0] === '0'
-    const sudo = !isRoot && values('sudo').length > 0
+    const sudo = !isRoot && (await maySudo(remote, host))
     const ownsWork = isRoot || sudo || values('work').length > 0
     const workDir = ownsWork ? host.workDir : `${values('home')[0] ?? '/tmp'}/.quorate`
     return {
       host: { ...host, workDir, ssh: { ...host.ssh, sudo } },
       via,
+      config,
+      needsOpenSsh,
+      byAgent,
       ownName: (values('name')[0] ?? '').replace(/\..*/, ''),
       read: (script, ...words) => read(remote, sudo, ['sh', '-c', script, 'discover', ...words]),
       close: () => hosts.close(),
     }
   } catch (error) {
     await hosts.close()
-    if (error instanceof UnknownHostKeyError && (await trust(error))) return logInAs(host, via, trust)
     throw error
   }
+}
+
+/** Throws `ActionError` if a password was given and does not help. */
+async function maySudo(remote: RemoteHost, { ssh }: Host): Promise<boolean> {
+  const tried = await attempt(() => remote.exec({ reads: true, privileged: true, argv: ['true'] }))
+  if ('value' in tried) return tried.value.code === 0
+  if (ssh.sudoPassword === undefined) return false
+  throw new ActionError(tried.why)
 }
 
 async function login(host: RemoteHost) {
@@ -77,9 +122,8 @@ async function login(host: RemoteHost) {
   throw new ActionError(`${host.name} runs ${system}, and only Linux hosts can be looked at.`)
 }
 
-async function read(host: RemoteHost, sudo: boolean, argv: readonly string[]): Promise<string> {
-  const all = sudo ? ['sudo', '-n', '--', ...argv] : argv
-  const exited = await host.exec({ reads: true, prints: 'data', argv: all, timeoutMs: 60_000 })
+async function read(host: RemoteHost, privileged: boolean, argv: readonly string[]): Promise<string> {
+  const exited = await host.exec({ reads: true, prints: 'data', argv, privileged, timeoutMs: 60_000 })
   if (exited.code === 0) return exited.stdout
   throw new ActionError(`${host.name} could not be looked at: ${whyFailed(exited)}.`)
 }

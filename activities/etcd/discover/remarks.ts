@@ -1,6 +1,6 @@
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { listed } from '../../../dsl/util/near.ts'
-import { describeHost } from '../../host/ssh/connect.ts'
+import { describeHost } from '../../host/ssh/ssh-words.ts'
 import { type AskedHost, isUsed, type SeenCluster } from './clusters.ts'
 import type { ClientCertificate } from './client-certificate.ts'
 import type { Remark } from './told.ts'
@@ -81,7 +81,7 @@ export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonl
   })
 }
 
-const moreRights = 'Log in as root, or let the user run sudo without a password.'
+const moreRights = 'Log in as root, or let the user run sudo. Name its password with --sudo-password.'
 
 const nothingStarts = {
   seen: 'nothing on the host starts etcd',

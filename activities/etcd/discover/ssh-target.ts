@@ -2,9 +2,11 @@ import { existsSync } from 'node:fs'
 import { homedir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { addressHint, bareAddress, isAddress } from '../../../dsl/util/address.ts'
-import type { Host, SshSettings } from '../../../dsl/inventory/inventory.ts'
+import type { Host, Inventory, OpenSshSettings, SshSettings } from '../../../dsl/inventory/inventory.ts'
+import { listed } from '../../../dsl/util/near.ts'
 import { InputError } from '../../common/failure.ts'
-import { runProgram } from '../../common/run-program.ts'
+import { readSshConfig, settingsForOpenSsh, type SshConfig } from './ssh-config.ts'
+import type { HowLoggedIn } from './ssh-remarks.ts'
 
 /** A host as a person names it: `[USER@]ADDRESS[:PORT]`. */
 export interface Target {
@@ -30,74 +32,165 @@ export function parseTarget(text: string): Target {
 }
 
 /** Settings that a person has given for all hosts. Paths are absolute. */
-export type GivenSsh = Partial<SshSettings>
+export interface GivenSsh
+  extends Partial<Omit<SshSettings, 'openssh'>>, Pick<OpenSshSettings, 'config' | 'like'> {
+  readonly transport?: 'openssh'
+}
 
 /** How to reach a host: its settings with each key to try, and the hosts on the way there. */
-export interface SshRoute {
+export interface SshRoute extends HowLoggedIn {
   readonly host: Host
   readonly identities: readonly string[]
   /** Hosts to connect through, by name. */
   readonly via: Readonly<Record<string, Host>>
+  /** The host as `ssh` reaches it, for the case that ssh2 cannot log in. */
+  readonly fallback?: Host | undefined
+  /** True if the inventory has the host. Its settings are used as they are. */
+  readonly isKnown?: true
 }
 
-/**
- * Finds out how this machine reaches a host. What a person has given wins, then OpenSSH's own configuration, which
- * `ssh -G` prints without connecting. Source: ssh(1), ssh_config(5).
- */
-export async function findSshRoute(target: Target, given: GivenSsh): Promise<SshRoute> {
-  const config = await sshConfig(target, given)
-  const jumps = (config('proxyjump')[0] ?? 'none') === 'none' ? [] : (config('proxyjump')[0] ?? '').split(',')
-  const last = given.via === undefined ? jumps.at(-1) : undefined
-  const before = last === undefined ? undefined : await findSshRoute(parseTarget(last), withoutUser(given))
-  const identities = given.identity === undefined ? keysIn(config('identityfile')) : [given.identity]
-  const [, knownHosts = '~/.ssh/known_hosts'] = /^(\S+)/.exec(config('userknownhostsfile')[0] ?? '') ?? []
-  const address = bareAddress(config('hostname')[0] ?? target.address)
-  const via = given.via ?? before?.host.name
+/** Finds out how this machine reaches a host. What a person has given wins, then OpenSSH's own configuration. */
+export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): Promise<SshRoute> {
+  const [user, port] = [target.user ?? given.user, target.port ?? given.port]
+  const config = await readSshConfig({ name: target.address, config: given.config, user, port })
+  const [hostname = target.address] = config.values('hostname').map(bareAddress)
+  const identities = given.identity === undefined ? keysIn(config) : [given.identity]
+  const { passphrase, sudoPassword, via } = given
+  const direct = hostAt(isAddress(hostname) ? hostname : target.address, {
+    port: port ?? Number(config.values('port')[0] ?? 22),
+    user: user ?? config.values('user')[0] ?? userInfo().username,
+    identity: identities[0] ?? join(homedir(), '.ssh/id_ed25519'),
+    knownHosts: given.knownHosts ?? knownHostsIn(config),
+    sudo: false,
+    ...defined({ passphrase, sudoPassword, via }),
+  })
+  const alias = hostname.toLowerCase() === target.address.toLowerCase() ? undefined : target.address
+  const openssh = defined({
+    config: given.config,
+    ...(alias === undefined ? { like: given.like } : { alias }),
+    user,
+    // Hosts with one address are told apart by their ports.
+    port: direct.ssh.port === 22 ? port : direct.ssh.port,
+    identity: given.identity,
+    knownHosts: given.knownHosts,
+  })
+  const fallback = { ...direct, ssh: { ...direct.ssh, openssh } }
+  const withOpenSsh = (needsOpenSsh?: string): SshRoute => ({
+    host: fallback,
+    identities: [],
+    via: {},
+    config,
+    needsOpenSsh,
+  })
+  if (given.transport === 'openssh') return withOpenSsh()
+  const needs = settingsForOpenSsh(config)
+  if (needs.length > 0) return withOpenSsh(`your SSH configuration has ${listed(needs)}`)
+  if (identities.some((key) => existsSync(`${key}-cert.pub`)))
+    return withOpenSsh('your key has a certificate')
+  const [printed = 'none'] = via === undefined ? config.values('proxyjump') : []
+  // `ssh -G` puts an IPv4 address into brackets too.
+  const jump = printed.replace(/\[([\d.]+)\]/, '$1')
+  if (jump === 'none') return { host: direct, identities, via: {}, fallback, config }
+  const before =
+    jumps < mostJumps ? await findSshRoute(parseTarget(jump), withoutUser(given), jumps + 1) : undefined
+  if (before === undefined || before.host.ssh.openssh)
+    return withOpenSsh('the login on the bastion needs ssh')
   return {
-    host: {
-      name: address.replace(/[^A-Za-z0-9._-]+/g, '-'),
-      address,
-      workDir: '/var/lib/quorate',
-      ssh: {
-        port: target.port ?? given.port ?? Number(config('port')[0] ?? 22),
-        user: target.user ?? given.user ?? config('user')[0] ?? userInfo().username,
-        identity: identities[0] ?? join(homedir(), '.ssh/id_ed25519'),
-        knownHosts: given.knownHosts ?? atHome(knownHosts),
-        sudo: false,
-        ...(via !== undefined && { via }),
-      },
-    },
+    host: { ...direct, ssh: { ...direct.ssh, via: before.host.name } },
     identities,
-    via: before === undefined ? {} : { ...before.via, [before.host.name]: before.host },
+    via: { ...before.via, [before.host.name]: before.host },
+    fallback,
+    config,
   }
 }
 
-const withoutUser = ({ user: _user, port: _port, ...others }: GivenSsh): GivenSsh => others
+/** A configuration may lead in a circle. */
+const mostJumps = 5
 
-const atHome = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path)
+/** Returns the route to a host of the inventory. */
+export async function knownRoute({ hosts }: Pick<Inventory, 'hosts'>, host: Host): Promise<SshRoute> {
+  const { alias, like, ...others }: OpenSshSettings = host.ssh.openssh ?? host.ssh
+  const config = await readSshConfig({ ...others, name: alias ?? like ?? host.address })
+  return { host, identities: [host.ssh.identity], via: hosts, config, isKnown: true }
+}
+
+/** A member that another host has named. */
+export interface NamedMember {
+  readonly name: string
+  readonly address: string
+}
+
+/** Returns the route to the host of a member: what the configuration has for it, or else that of the host `model`. */
+export async function routeLike(
+  model: Pick<SshRoute, 'host' | 'via' | 'config' | 'needsOpenSsh'>,
+  { name, address }: NamedMember,
+  given: GivenSsh,
+): Promise<SshRoute> {
+  const { ssh } = model.host
+  const { user, config = given.config, alias, like }: OpenSshSettings = ssh.openssh ?? { user: ssh.user }
+  const find = (place: string) =>
+    findSshRoute({ address: place, ...defined({ user }) }, { ...given, ...defined({ config }) })
+  const own = isAddress(address) ? await find(address) : undefined
+  const asTyped = (host: Host): Host => {
+    const { alias: _same, ...openssh } = host.ssh.openssh ?? {}
+    return hostAt(address, { ...host.ssh, openssh })
+  }
+  const fallback = own && asTyped(own.fallback ?? own.host)
+  if (ssh.openssh === undefined) {
+    if (fallback && own.host.ssh.openssh) return { ...own, host: fallback, via: model.via }
+    return {
+      host: hostAt(address, ssh),
+      identities: [ssh.identity],
+      via: model.via,
+      fallback,
+      config: own?.config,
+    }
+  }
+  const way = { identities: [], via: model.via, needsOpenSsh: model.needsOpenSsh }
+  const byName = isAddress(name) ? await find(name) : undefined
+  if (byName?.host.address === address)
+    return { ...way, host: byName.fallback ?? byName.host, config: byName.config }
+  const isCovered = model.config?.changed.every(
+    (key) => key === 'hostname' || own?.config?.changed.includes(key),
+  )
+  const { alias: _other, ...shared } = ssh.openssh
+  if (isCovered === true)
+    return { ...way, host: hostAt(address, { ...ssh, openssh: shared }), config: own?.config }
+  const openssh = { ...shared, like: alias ?? like ?? model.host.address }
+  return { ...way, host: hostAt(address, { ...ssh, openssh }), config: model.config }
+}
+
+const hostAt = (address: string, ssh: SshSettings): Host => ({
+  name: address.replace(/[^A-Za-z0-9._-]+/g, '-'),
+  address,
+  workDir: '/var/lib/quorate',
+  ssh,
+})
+
+type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
+
+const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only fields without a value are left out
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<Fields>
+
+const withoutUser = ({ user: _user, port: _port, sudoPassword: _password, ...others }: GivenSsh): GivenSsh =>
+  others
+
+/** For ssh, `~` is the home directory in the user database. `$HOME` counts only if the file is not there. */
+function atHome(path: string): readonly string[] {
+  if (!path.startsWith('~/')) return [path]
+  return [...new Set([userInfo().homedir, homedir()])].map((home) => join(home, path.slice(2)))
+}
 
 /** Without a configuration, ssh tries the keys with the usual names. */
 const usualKeys = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa']
 
-const keysIn = (paths: readonly string[]): readonly string[] =>
-  (paths.length === 0 ? usualKeys : paths).map(atHome).filter((path) => existsSync(path))
+function keysIn({ values }: SshConfig): readonly string[] {
+  const paths = values('identityfile').length === 0 ? usualKeys : values('identityfile')
+  return paths.flatMap((path) => atHome(path).find((each) => existsSync(each)) ?? [])
+}
 
-/** Returns the values of OpenSSH's configuration for a host, by key. There are none on a machine without `ssh`. */
-async function sshConfig({ address, user, port }: Target, given: GivenSsh) {
-  const login = user ?? given.user
-  const argv = [
-    'ssh',
-    '-G',
-    ...(login === undefined ? [] : ['-l', login]),
-    ...(port === undefined ? [] : ['-p', String(port)]),
-    address,
-  ]
-  const program = { argv, directory: homedir(), reads: true }
-  const { code, stdout } = await runProgram(program, AbortSignal.timeout(10_000)).catch(() => ({
-    code: 1,
-    stdout: '',
-  }))
-  const lines = code === 0 ? stdout.split('\n') : []
-  return (key: string): readonly string[] =>
-    lines.flatMap((line) => (line.startsWith(`${key} `) ? [line.slice(key.length + 1).trim()] : []))
+function knownHostsIn({ values }: SshConfig): string {
+  const [first = '~/.ssh/known_hosts'] = values('userknownhostsfile')[0]?.split(' ') ?? []
+  return first === 'none' ? '/dev/null' : (atHome(first)[0] ?? first)
 }

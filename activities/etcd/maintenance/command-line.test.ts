@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from '@jest/globals'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { runLine, sshLine, typed } from './command-line.ts'
+import { typed } from '../../host/ssh/quote.ts'
+import { runLine, sshLine } from './command-line.ts'
 
 const host = (name: string, address: string, ssh: Partial<Host['ssh']>): Host => ({
   name,

@@ -13,7 +13,7 @@ import { findUnbindable } from '../../host/inspect/bindable.ts'
 import { readOwner } from '../managers/owner.ts'
 import { probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { typed } from './command-line.ts'
+import { typed } from '../../host/ssh/quote.ts'
 import { examineEnd } from './survey-end.ts'
 import type { SurveyedHost, Obstacle } from './survey-view.ts'
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { setAddress } from '../../../dsl/inventory/set-address.ts'
@@ -69,7 +70,8 @@ export const inventoryAddress = defineAction({
 async function withLearntKeys({ cluster, host: name, address }: NewAddress, { inventory }: ActionContext) {
   const host = hostNamed(inventory, name)
   if (layoutOn(clusterNamed(inventory, cluster), name).address !== host.address) return undefined
-  const { port, knownHosts } = host.ssh
+  const { port, knownHosts, openssh } = host.ssh
+  if (openssh !== undefined && !existsSync(knownHosts)) return undefined
   const text = await readFile(knownHosts, 'utf8')
   const [known, there] = [host.address, address].map((at) => knownKeys(text, at, port))
   const missing = (known ?? []).filter(({ base64 }) => there?.every((key) => key.base64 !== base64))

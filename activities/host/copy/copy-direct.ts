@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises'
-import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { UnknownOutcomeError } from '../../common/failure.ts'
 import { authorize, revoke } from './copy-key.ts'
 import type { CopyPlan } from './copy-plan.ts'
@@ -26,12 +25,17 @@ export async function sendDirectly(
   token: string,
 ): Promise<SentRanges | string> {
   const { from, to, fromDir, fromPath, toDir } = transfer
+  // The receiver runs in a login of the source, where nobody answers sudo.
+  if (await to.sudoAsks().catch(() => false)) return `sudo on ${to.name} needs a password or a terminal`
+  const login = await loginOn(transfer)
+  if (login.keys.length === 0) return `${to.name} has no public host key in /etc/ssh`
   const pair = newKeyPair(transfer.tag)
   const whyNot = await authorize(transfer, pair.public, to.privilegedArgv(receiveArgv(toDir, token)))
   if (whyNot !== undefined) return whyNot
-  const { port, user } = to.host.ssh
+  const { port, user, keys } = login
   const argv = sendArgv({ dir: fromDir, root: fromPath, address: to.address, port, user, token })
-  const stdin = sendInput(pair.private, await pinnedKeys(transfer), files, plan.ranges)
+  const known = keys.map((key) => `${knownHostName(to.address, port)} ${key}`)
+  const stdin = sendInput(pair.private, known, files, plan.ranges)
   const onOutput = (output: string): void => {
     transfer.report({ phase: 'sending', doneBytes: sentSoFar(output), totalBytes: plan.sendBytes })
   }
@@ -40,13 +44,7 @@ export async function sendDirectly(
     const { stdout } = await from.job(sendingKey(transfer, token), { argv, stdin }, { onOutput, signal })
     return { bytes: sentSoFar(stdout), route: direct }
   } catch (error) {
-    if (error instanceof JobFailed && error.code === impossible) {
-      failedLogins.set(
-        from.host,
-        new Map(failedLogins.get(from.host)).set(to.name, { why: error.said, atMs: Date.now() }),
-      )
-      return error.said
-    }
+    if (error instanceof JobFailed && error.code === impossible) return error.said
     if (signal?.aborted !== true && mayResume(error))
       return { bytes: 0, route: direct, problem: error.message }
     throw error
@@ -55,19 +53,19 @@ export async function sendDirectly(
   }
 }
 
-/** The reasons why a source could not log in, by destination. */
-const failedLogins = new WeakMap<Host, ReadonlyMap<string, { readonly why: string; readonly atMs: number }>>()
-const failureKeptMs = 6 * 60 * 60_000
+/** The file on the source in which `send` notes why it could not log in. Any worker finds it there. */
+export const unreachedNote = ({ fromDir }: Transfer): string => `${fromDir}.unreached`
 
 /**
  * Returns the reason why a direct copy is not worth trying. Another try could wait for a timeout while the member is
  * down.
  */
-export function whyNotDirectly({ from, to }: Transfer): string | undefined {
+export async function whyNotDirectly(transfer: Transfer): Promise<string | undefined> {
+  const { from, to } = transfer
   const chosen = [from, to].find(({ host }) => host.ssh.copy === 'relay')
   if (chosen) return `ssh.copy of ${chosen.name} in the inventory says so`
-  const failed = failedLogins.get(from.host)?.get(to.name)
-  return failed && Date.now() - failed.atMs < failureKeptMs ? failed.why : undefined
+  const note = await from.exec({ argv: ['cat', unreachedNote(transfer)], reads: true, privileged: true })
+  return note.stdout.trim() || undefined
 }
 
 const mayResume = (error: unknown): error is Error =>
@@ -87,11 +85,26 @@ export async function adoptSending(transfer: Transfer): Promise<number> {
   return sentSoFar(sending?.stdout ?? '')
 }
 
-/** Returns the destination's host keys from the worker's known_hosts file. The source trusts only these. */
-async function pinnedKeys({ to }: Transfer): Promise<readonly string[]> {
-  const { port, knownHosts, keyOf } = to.host.ssh
-  const keys = knownKeys(await readFile(knownHosts, 'utf8'), keyOf ?? to.address, port)
-  return keys.map(({ type, base64 }) => `${knownHostName(to.address, port)} ${type} ${base64}`)
+interface LoginOnDestination {
+  readonly user: string
+  readonly port: number
+  /** Its host keys, as `TYPE BASE64`. The source trusts only these. */
+  readonly keys: readonly string[]
+}
+
+/** The last word of SSH_CONNECTION is the port of the server. Source: ssh(1), ENVIRONMENT. */
+const loginScript = 'id -un; echo "${SSH_CONNECTION##* }"; cat /etc/ssh/ssh_host_*_key.pub'
+
+/** Asks the destination itself for what an SSH configuration or an authority leaves open. */
+async function loginOn({ to }: Transfer): Promise<LoginOnDestination> {
+  const { user, port, knownHosts, keyOf, openssh } = to.host.ssh
+  const text = await readFile(knownHosts, 'utf8').catch(() => '')
+  const known = knownKeys(text, keyOf ?? to.address, port).map(({ type, base64 }) => `${type} ${base64}`)
+  if (openssh === undefined && known.length > 0) return { user, port, keys: known }
+  const { stdout } = await to.exec({ argv: ['sh', '-c', loginScript], reads: true })
+  const [name = user, own, ...lines] = stdout.split('\n')
+  const keys = lines.flatMap((line) => /^[\w@.-]+ [\w+/=]+/.exec(line) ?? [])
+  return { user: name, port: Number(own) || port, keys: [...known, ...keys] }
 }
 
 /** Returns the last complete line of the output of `send`: the number of bytes sent so far. */

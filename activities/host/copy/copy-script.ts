@@ -12,7 +12,8 @@ import { shellScript } from '../../common/shell-script.ts'
  *   files       file names, one per line; senders refer to a file by its line number and cannot choose a path
  *   receiver.*  `PID STAMP` of each receiver that may still write
  * The source has WORKDIR/transfers/sID/ only while it sends. It contains the key, the destination's host key and the
- * ranges. Beside it is sID.link, the socket of its connection to the destination, which later passes use again.
+ * ranges. Beside it is sID.link, the socket of its connection to the destination, which later passes use again,
+ * or sID.unreached with the reason why there is none.
  */
 
 /** The block size of `dd`, as in block-size.sh. */

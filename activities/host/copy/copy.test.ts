@@ -31,7 +31,7 @@ import { authorizeArgv } from './copy-key.ts'
 import { blockBytes, incomingMark, UnfitDirectory } from './copy-manifest.ts'
 import { receiveArgv } from './copy-script.ts'
 import { takeOver, type Transfer } from './copy-transfer.ts'
-import { createHosts, type Hosts, SshHost } from '../ssh/hosts.ts'
+import { type CommandObserver, createHosts, type Hosts, SshHost } from '../ssh/hosts.ts'
 
 jest.setTimeout(120_000)
 
@@ -320,6 +320,30 @@ test('without ssh on the source, the copy goes through the worker and gives the 
     )
   } finally {
     await through.close()
+    await bare.stop()
+  }
+})
+
+test('a source that could not send is not asked again for the last pass, also by another worker', async () => {
+  const bare = await launchHosts(['a', 'b'], { path: toolsWithoutSsh() })
+  const [fromPath, toPath] = [join(bare.home('a'), 'data'), join(bare.home('b'), 'data')]
+  const jobs: string[] = []
+  const onCommand: CommandObserver = async ({ kind, host }) => {
+    if (kind === 'job') jobs.push(host)
+    return async () => undefined
+  }
+  try {
+    makeDataDirectory(fromPath)
+    for (const pass of [copyAhead, copyExactly]) {
+      const worker = createHosts(bare.inventory)
+      writeFileSync(join(fromPath, 'changed'), pass.name)
+      const [from, to] = [worker.host('a', { onCommand }), worker.host('b')]
+      const result = await pass({ from, fromPath, to, toPath, key: pass.name }).finally(() => worker.close())
+      expect(result).toMatchObject({ via: 'relay', viaBecause: 'there is no ssh here' })
+    }
+    expect(jobs).toEqual(['a'])
+    expect(readdirSync(join(bare.home('a'), 'quorate/transfers'))).toEqual([])
+  } finally {
     await bare.stop()
   }
 })
@@ -649,6 +673,7 @@ function killed(child: ChildProcess): Promise<void> {
 
 function toolsWithoutSsh(): string {
   const directory = join(lab.dir, 'tools')
+  if (existsSync(directory)) return directory
   mkdirSync(directory)
   for (const from of ['/bin', '/usr/bin']) {
     for (const tool of readdirSync(from)) {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError } from '../../common/failure.ts'
 import type { SshRunOptions } from '../ssh/connection.ts'
 import { ConnectionLost } from '../ssh/login.ts'
-import { adoptSending, sendDirectly, whyNotDirectly } from './copy-direct.ts'
+import { adoptSending, sendDirectly, unreachedNote, whyNotDirectly } from './copy-direct.ts'
 import {
   abilitiesArgv,
   hashesArgv,
@@ -185,14 +185,14 @@ async function beginCopy(
   const startMs = Date.now()
   const { transport, keeps = [] } = request
   const transfer = newTransfer(request)
-  const [sentBytes, hash] = await Promise.all([
+  const mayRelay = transport === undefined
+  const [sentBytes, hash, viaBecause] = await Promise.all([
     adoptSending(transfer),
     hashOfBoth(transfer),
+    mayRelay ? whyNotDirectly(transfer) : undefined,
     // The member has run since the last copy. If the clock was set back, its files could look older than their hashes.
     forgetHashes ? forgetHashesOfSource(transfer) : undefined,
   ])
-  const mayRelay = transport === undefined
-  const viaBecause = mayRelay ? whyNotDirectly(transfer) : undefined
   const route: CopyRoute =
     viaBecause === undefined ? { via: transport ?? 'direct' } : { via: 'relay', viaBecause }
   return { transfer, hash, keeps, mayRelay, startMs, passes: 0, sentBytes, route }
@@ -393,7 +393,10 @@ async function finish(transfer: Transfer, flush: boolean): Promise<void> {
       privileged: true,
       timeoutMs: 300_000,
     }),
-    cleanSource(transfer, leaveArgv(fromDir, [keptHashes(transfer, 'from'), sealedHashes(transfer)])),
+    cleanSource(
+      transfer,
+      leaveArgv(fromDir, [keptHashes(transfer, 'from'), sealedHashes(transfer), unreachedNote(transfer)]),
+    ),
     revoke(transfer),
   ])
   if (code !== 0)

@@ -11,7 +11,8 @@
 #   TOKEN               the token of the pass
 # Stdin: the sections `= key`, `= known_hosts` and `= ranges`. A range has two lines: `FILE BLOCK COUNT BYTES` and its path.
 # Output: after each range, the number of bytes sent so far.
-# Exit codes: 75 the source has no ssh or cannot reach the destination; 76 the destination did not accept a range.
+# Exit codes: 75 the source has no ssh or cannot reach the destination, and DIR.unreached has the reason;
+# 76 the destination did not accept a range.
 
 . ./hang-up-function.sh
 . ./block-size.sh
@@ -28,7 +29,8 @@ while IFS= read -r line; do
   *) printf '%s\n' "$line" >>"$part" ;;
   esac
 done
-command -v ssh >/dev/null 2>&1 || { echo "there is no ssh here" >&2; exit 75; }
+unreached() { printf '%s\n' "$1" >"$id.unreached"; printf '%s\n' "$1" >&2; exit 75; }
+command -v ssh >/dev/null 2>&1 || unreached "there is no ssh here"
 link() {
   ssh -F /dev/null -i "$id/key" -p "$port" -l "$user" -o ControlPath="$id.link" -o ControlMaster=auto -o ControlPersist=120 \
     -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o PreferredAuthentications=publickey \
@@ -39,7 +41,7 @@ link() {
     "$address" "as $token $1"
 }
 [ -S "$id.link" ] || case $(link hello </dev/null) in *"ready $token"*) ;; *) false ;; esac ||
-  { echo "cannot log in to $user@$address:$port from here" >&2; exit 75; }
+  unreached "cannot log in to $user@$address:$port from here"
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
   dd if="$root/$path" bs="$piece_bytes" skip=$((block * block_pieces)) count=$((count * block_pieces)) 2>/dev/null | link "put $file $block" || exit 76

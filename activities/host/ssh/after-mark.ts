@@ -3,11 +3,13 @@ import { Tail } from './tail.ts'
 
 const mark = `quorate-${randomBytes(9).toString('hex')}`
 
+export const printMarkToStderr = `printf '\\n%s %s\\n' ${mark} $$ >&2; `
+
 /**
  * The beginning of every command line. It prints a line with the mark and the process group to stdout and stderr. Login
  * scripts print before it, and a trap of theirs would print after the command.
  */
-export const printMark = `trap - EXIT; printf '\\n%s %s\\n' ${mark} $$; printf '\\n%s %s\\n' ${mark} $$ >&2; `
+export const printMark = `trap - EXIT; printf '\\n%s %s\\n' ${mark} $$; ${printMarkToStderr}`
 
 /** A terminal ends its lines with CR LF. */
 const markLine = new RegExp(`\\n${mark} (\\d{1,10})\\r?\\n`)

@@ -1,18 +1,18 @@
 import { constants } from 'node:os'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClientChannel } from 'ssh2'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
 import type { Route } from './race.ts'
 import { AfterMark } from './after-mark.ts'
 import { commandLine, type LoginShell, shellByAnswer, shellQuestion } from './login-shell.ts'
-import { ConnectionLost, type Login } from './login.ts'
+import { type SshChannel, ChannelRefused, ConnectionLost, type Login } from './login.ts'
 import { type Dialled, relayArgv, relayOn } from './relay.ts'
 import type { Exited } from './remote-host.ts'
 import { Shells } from './shells.ts'
 import { Slots } from './slots.ts'
+import { describeHost } from './ssh-words.ts'
+import { rightsOf, Sudo, sudoArgv, type SudoNeeds } from './sudo.ts'
 import { Tail } from './tail.ts'
 
 /** The command timed out. It was killed if the host was still reachable. */
@@ -26,8 +26,6 @@ export interface SshRunOptions {
   readonly signal?: AbortSignal | undefined
   /** The fate of the command after a timeout or an abort. Default `kill`. */
   readonly onStop?: 'kill' | 'leave'
-  /** The beginning of the command that gives it other rights, such as sudo. */
-  readonly rights?: readonly string[]
   /** The command changes nothing, and needs neither `stdin` nor `onStdout`. */
   readonly reads?: boolean
   /** The size of the end of each output that `SshResult` contains. Default 1 MiB. */
@@ -64,8 +62,9 @@ export class Connection {
   readonly #more = new Set<Login>()
   readonly #slots = new Slots(sessions)
   readonly #shells = new Shells(async (rights) =>
-    this.#first.exec(commandLine(await this.#loginShell(), [...rights, 'sh'])),
+    this.#session([...rights, 'sh'], await this.#needsOf(rights), (line) => this.#first.exec(line)),
   )
+  readonly #sudo: Sudo
   /** The addresses and ports to which sshd refused to forward. */
   readonly #notForwarded = new Set<string>()
   #shell: Promise<LoginShell> | undefined
@@ -74,6 +73,11 @@ export class Connection {
     this.host = host
     this.#first = first
     this.#logIn = logIn
+    const limit = { timeoutMs: loginLimitMs }
+    this.#sudo = new Sudo(host, {
+      run: async (argv) => this.#finish(await this.#channel(argv, undefined), limit),
+      runAsRoot: async (argv, needs) => this.#finish(await this.#channel(argv, needs), limit),
+    })
     this.closed = first.closed
     void first.closed.then(() => this.#closeOthers())
   }
@@ -84,14 +88,24 @@ export class Connection {
 
   /** Runs a command and waits for its end. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
   async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
+    const needs = await this.#needsOf(argv)
     const ran = options.reads === true && (await this.#runInShell(argv, options))
     if (ran) return ran
-    return this.#finish(await this.channel(argv), options)
+    return this.#finish(await this.#channel(argv, needs), options, rightsOf(argv))
+  }
+
+  /** Returns true if sudo needs a password or a terminal, which only a session of this connection can give it. */
+  async sudoAsks(): Promise<boolean> {
+    return (await this.#sudo.needs()) !== undefined
+  }
+
+  async #needsOf(argv: readonly string[]): Promise<SudoNeeds | undefined> {
+    return rightsOf(argv).length === 0 ? undefined : this.#sudo.needs()
   }
 
   /** Returns undefined if no shell is free, or if it ended before the command did. */
   async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
-    const { rights = [] } = options
+    const rights = rightsOf(argv)
     const shell = await this.#shells.take(rights)
     if (shell === undefined) return undefined
     return new Promise((resolve, reject) => {
@@ -111,18 +125,34 @@ export class Connection {
   }
 
   /** Starts a command. Its slot is free again when the channel closes. `AfterMark` reads its outputs. */
-  async channel(argv: readonly string[]): Promise<ClientChannel> {
+  async channel(argv: readonly string[]): Promise<SshChannel> {
+    return this.#channel(argv, await this.#needsOf(argv))
+  }
+
+  async #channel(argv: readonly string[], needs: SudoNeeds | undefined): Promise<SshChannel> {
     const release = await this.#slots.take()
     try {
-      const line = commandLine(await this.#loginShell(), argv)
-      this.#refuseTooLong(line)
-      const channel = await this.#start(line)
+      const channel = await this.#session(argv, needs, (line) => this.#start(line))
       channel.once('close', release)
       return channel
     } catch (error) {
       release()
       throw error
     }
+  }
+
+  async #session(
+    argv: readonly string[],
+    needs: SudoNeeds | undefined,
+    start: (line: string) => Promise<SshChannel>,
+  ): Promise<SshChannel> {
+    const shell = await this.#loginShell()
+    // Only the first process of a session can give it a terminal.
+    const line = needs ? commandLine(shell, sudoArgv(argv, needs), true) : commandLine(shell, argv)
+    this.#refuseTooLong(line)
+    const channel = await start(line)
+    if (needs) await this.#sudo.answer(channel, needs)
+    return channel
   }
 
   /** Linux limits one argument to 128 KiB, and sshd passes the whole command line to the shell as one argument. */
@@ -160,15 +190,16 @@ export class Connection {
 
   #loginError(problem: string, said: string): ActionError {
     const { name, ssh } = this.host
+    const whose = ssh.openssh ? `on ${describeHost(this.host)}` : `of ${ssh.user} on ${name}`
     const quoted = said.trim() === '' ? '' : ` It said: ${JSON.stringify(said.trim().slice(-500))}.`
     return new ActionError(
-      `The login of ${ssh.user} on ${name} ${problem}, so no command ran.${quoted} ` +
+      `The login ${whose} ${problem}, so no command ran.${quoted} ` +
         "Check that user's shell, login scripts and forced commands, or correct ssh.user in the inventory.",
     )
   }
 
   /** Starts a command line. Retries while sshd refuses a session, because it frees closed sessions with a delay. */
-  async #start(line: string): Promise<ClientChannel> {
+  async #start(line: string): Promise<SshChannel> {
     for (let waitedMs = 0; ;) {
       const login = await this.#loginWithRoom()
       try {
@@ -242,7 +273,7 @@ export class Connection {
     await this.run(argv, { timeoutMs: 5_000 }).catch(() => {})
   }
 
-  #finish(channel: ClientChannel, options: SshRunOptions): Promise<SshResult> {
+  #finish(channel: SshChannel, options: SshRunOptions, rights: readonly string[] = []): Promise<SshResult> {
     const marks = { stdout: new AfterMark(), stderr: new AfterMark() }
     const stdout = new Tail(options.keepBytes ?? keptBytes)
     const stderr = new Tail(options.keepBytes ?? keptBytes)
@@ -251,7 +282,7 @@ export class Connection {
       const stop = (error: unknown): void => {
         stopped = true
         channel.close()
-        if (options.onStop !== 'leave') void this.#kill(marks.stdout.processGroup, options.rights)
+        if (options.onStop !== 'leave') void this.#kill(marks.stdout.processGroup, rights)
         reject(error)
       }
       const cancel = whenStopped(options, stop)
@@ -291,8 +322,8 @@ export class Connection {
  * `undefined` if its settings forbid that, or if the system does not permit it to sshd.
  */
 function connectFailure(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('reason' in error) || error.reason !== 2) return undefined
-  const why = messageOf(error).replace(/^.*open failure: ?/, '')
+  if (!(error instanceof ChannelRefused) || error.reason !== 2) return undefined
+  const why = error.message
   return /denied|permitted/i.test(why) ? undefined : why.slice(0, 200)
 }
 
@@ -320,7 +351,7 @@ function whenStopped({ timeoutMs, signal }: SshRunOptions, stop: (error: Error) 
   return cancel
 }
 
-function feed(channel: ClientChannel, stdin: string | Readable): void {
+function feed(channel: SshChannel, stdin: string | Readable): void {
   if (typeof stdin === 'string') channel.end(stdin)
   else stdin.on('error', () => channel.close()).pipe(channel)
 }

@@ -361,6 +361,24 @@ test.each<[string, () => Inventory, string, RegExp]>([
   expect(error).toMatchObject({ name: kind, message: expect.stringMatching(message) })
 })
 
+test('over OpenSSH, a job, a stream and a forwarded port work, also after the connection broke', async () => {
+  const { a, b } = lab.inventory.hosts
+  if (a === undefined || b === undefined) throw new Error('the lab has no hosts a and b')
+  const { user, port, identity, knownHosts } = b.ssh
+  const openssh = { config: '/dev/null', user, port, identity, knownHosts }
+  const hosts = open({
+    ...lab.inventory,
+    hosts: { ...changed({ via: 'b' }).hosts, b: { ...b, ssh: { ...b.ssh, openssh } } },
+  })
+  const stdin = 'x'.repeat(5_000_000)
+  for (const key of ['first', 'second']) {
+    expect((await hosts.host('b').job(key, { argv: ['wc', '-c'], stdin })).stdout.trim()).toBe('5000000')
+    expect((await hosts.host('b').exec({ argv: ['sh', '-c', 'cat; exit 255'], stdin })).code).toBe(255)
+    expect((await hosts.host('a').exec({ argv: ['pwd'], reads: true })).stdout.trim()).toBe(lab.home('a'))
+    await lab.processes['b']?.dropConnections()
+  }
+})
+
 test('connecting to a host that never answers times out', async () => {
   const proxy = await proxyTo(lab.processes['a']?.port ?? 0)
   proxy.freeze()

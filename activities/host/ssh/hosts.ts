@@ -1,16 +1,16 @@
 import { type Readable, Transform } from 'node:stream'
-import type { ClientChannel } from 'ssh2'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
-import { type ConnectSettings, defaultConnectSettings, describeHost } from './connect.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
-import { ConnectionLost } from './login.ts'
+import { type SshChannel, ConnectionLost, type ConnectSettings, defaultConnectSettings } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 import type { RemoteCommand, Exited, JobOptions, RemoteHost } from './remote-host.ts'
+import { describeHost } from './ssh-words.ts'
+import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { hostNamed } from '../../common/look-up.ts'
 
@@ -143,20 +143,31 @@ export class SshHost implements RemoteHost {
   }
 
   async #makeWorkDir(): Promise<void> {
-    const argv = ['sh', '-c', workDirScript, 'workDir', this.workDir, ...sudo]
-    const { code, stderr } = await this.runWithRetry(argv, { timeoutMs: 30_000 })
+    const run = (...argv: readonly string[]) => this.runWithRetry(argv, { timeoutMs: 30_000 })
+    const owner = (await run('sh', '-c', ownerScript, 'workDir', this.workDir)).stdout.trim()
+    if (owner === '') return
+    const { code, stderr } = await run(...sudo, 'sh', '-c', workDirScript, 'workDir', this.workDir, owner)
     if (code === 0) return
-    const advice =
-      whyFull(stderr) || ' Let that user run sudo without a password, or correct workDir in the inventory.'
+    const advice = whyFull(stderr) || ' Let the user run `sudo sh`, or correct workDir in the inventory.'
     throw new ActionError(
-      `${this.workDir} on ${describeHost(this.host)} could not be created for ${this.host.ssh.user}: ${stderr.trim()}.${advice}`,
+      `${this.workDir} on ${describeHost(this.host)} could not be created: ${stderr.trim()}.${advice}`,
     )
   }
 
-  /** Runs a command without a retry and without `onCommand`. Throws `ConnectionLost`, or an error of `connect`. */
+  /** Returns true if sudo needs a password or a terminal. Throws `ConnectionLost`, or an error of a login. */
+  async sudoAsks(): Promise<boolean> {
+    return this.host.ssh.sudo && (await this.#shared.pool.connection(this.name)).sudoAsks()
+  }
+
+  /** Runs a command without a retry and without `onCommand`. Throws `ConnectionLost`, or an error of a login. */
   async run(argv: readonly string[], options: SshRunOptions): Promise<SshResult> {
     const connection = await this.#shared.pool.connection(this.name)
-    return connection.run(argv, { ...options, rights: rightsOf(argv) })
+    const ran = await connection.run(argv, options)
+    // The exit code of sudo must not pass for an answer of the command.
+    const advice = ran.code === 1 && rightsOf(argv).length > 0 ? whyNoSudo(ran.stderr) : ''
+    if (advice === '') return ran
+    const said = JSON.stringify(ran.stderr.trim().slice(-500))
+    throw new ActionError(`sudo on ${describeHost(this.host)} ran no command. It said: ${said}.${advice}`)
   }
 
   /**
@@ -211,13 +222,13 @@ export class SshHost implements RemoteHost {
     })
   }
 
-  /** Connects from this host to a TCP port. Throws `ConnectionLost`, or an error of `connect`. */
+  /** Connects from this host to a TCP port. Throws `ConnectionLost`, or an error of a login. */
   async dial(address: string, port: number, signal: AbortSignal): ReturnType<Connection['dial']> {
     const connection = await this.#shared.pool.connection(this.name)
     return connection.dial(address, port, signal)
   }
 
-  async #channel(argv: readonly string[]): Promise<ClientChannel> {
+  async #channel(argv: readonly string[]): Promise<SshChannel> {
     const connection = await this.#shared.pool.connection(this.name)
     const channel = await connection.channel(argv)
     channel.on('error', () => {}).stderr.resume()
@@ -297,13 +308,11 @@ function failedOutcome(cause: unknown): Omit<CommandOutcome, 'ms'> {
   return { stdout: '', stderr: '', error, ...(notRun || refused ? {} : { unknown: true }) }
 }
 
-const sudo: readonly string[] = ['sudo', '-n', '--']
-
-/** Arguments: the directory, then the prefix that runs a command as root. */
-const workDirScript = String.raw`
-dir=$1; shift
-[ ! -w "$dir" ] || [ ! -x "$dir" ] || exit 0
-"$@" sh -c 'umask 022; mkdir -p -- "$1" && chown "$2" "$1"' workDir "$dir" "$(id -u):$(id -g)"
+/** Prints the IDs of the user, unless it may write to the directory. Jobs that run as root must not be the first there. */
+const ownerScript = String.raw`
+[ -w "$1" ] && [ -x "$1" ] || exec echo "$(id -u):$(id -g)"
+mkdir -m 700 -- "$1/jobs"
 `
 
-const rightsOf = (argv: readonly string[]): readonly string[] => (argv[0] === sudo[0] ? sudo : [])
+const workDirScript =
+  'umask 022; mkdir -p -- "$1" && mkdir -p -m 700 -- "$1/jobs" && chown -h "$2" "$1/" "$1/jobs"'

@@ -7,14 +7,17 @@ import { type JobFrame, JobFrames } from './job-frames.ts'
 import { markReported, waitForJob } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
 import type { Exited, JobOptions } from './remote-host.ts'
+import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
 /** The part of a host that a job needs. */
 export interface JobHost {
   readonly name: string
   readonly workDir: string
-  /** Runs a command without a retry. Throws `ConnectionLost`, or an error of `connect`. */
+  /** Runs a command without a retry. Throws `ConnectionLost`, or an error of a login. */
   run(argv: readonly string[], options: SshRunOptions): Promise<SshResult>
+  /** Returns true if sudo needs a password or a terminal. */
+  sudoAsks(): Promise<boolean>
 }
 
 export interface JobRequest {
@@ -63,7 +66,7 @@ export async function runJob(host: JobHost, request: JobRequest, options: JobOpt
   }
   const said = redactedEnd(end.stderr.trim() || end.stdout, 2000)
   throw new JobFailed(
-    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)} `}The job on ${host.name} ended with exit code ${end.code}; its output is in ${dir}.`,
+    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)}${whyNoSudo(said)} `}The job on ${host.name} ended with exit code ${end.code}; its output is in ${dir}.`,
     end,
     said,
   )
@@ -175,7 +178,7 @@ async function watchOnce(
   const frames = new JobFrames((frame) => state.take(frame))
   const onStdout = (chunk: Buffer): void => frames.push(chunk)
   try {
-    const ran = await host.run(waitArgv(host, request), {
+    const ran = await host.run(waitArgv(host, request, await rightsOfJobs(host)), {
       stdin: request.stdin ?? '',
       onStdout,
       onStop: 'leave',
@@ -210,17 +213,22 @@ function startFailure(host: JobHost, ran: SshResult): string {
   return `the shell ended with exit code ${ran.code}${said === '' ? '' : ` (${redactedEnd(said, 500)})`}. Nothing was run.${advice}`
 }
 
-function waitArgv(host: JobHost, request: JobRequest): readonly string[] {
+/** A job has left its session, so it cannot answer sudo. Where sudo asks, the scripts around the job run as root too. */
+const rightsOfJobs = async (host: JobHost): Promise<readonly string[]> =>
+  (await host.sudoAsks()) ? sudo : []
+
+function waitArgv(host: JobHost, request: JobRequest, rights: readonly string[]): readonly string[] {
   const { key, argv, stdin, attempt } = request
-  return waitForJob({
+  const waiter = waitForJob({
     jobs: jobsDirectory(host),
     key: jobDirectory(key),
     host: host.name,
     attempt: attempt ?? '-',
     stdinBytes: stdin === undefined ? -1 : Buffer.byteLength(stdin),
     record: JSON.stringify({ key, argv, attempt }),
-    argv,
+    argv: rights.length === 0 ? argv : argv.slice(rightsOf(argv).length),
   })
+  return [...rights, ...waiter]
 }
 
 /** Collects the frames that arrive while attached. */
@@ -273,5 +281,7 @@ const noJob: JobEnd = { kind: 'none', n: 0, code: -1, stdout: '', stderr: '' }
  * failure.
  */
 async function markFailure(host: JobHost, { attempt }: JobRequest, dir: string): Promise<void> {
-  await host.run(markReported(dir, attempt ?? '-'), { timeoutMs: 10_000 }).catch(() => {})
+  await rightsOfJobs(host)
+    .then((rights) => host.run([...rights, ...markReported(dir, attempt ?? '-')], { timeoutMs: 10_000 }))
+    .catch(() => {})
 }

@@ -5,6 +5,8 @@ import { bareAddress, comparable } from '../../../dsl/util/address.ts'
 interface KnownHost {
   readonly line: number
   readonly revoked: boolean
+  /** The key signs the certificates of hosts. It is not a host key itself. */
+  readonly authority: boolean
   readonly patterns: string
   /** For example `ssh-ed25519`. */
   readonly type: string
@@ -60,6 +62,13 @@ export function knownKeys(
     .map(({ type, blob }) => ({ type, base64: blob.toString('base64') }))
 }
 
+/** Returns the keys of the authorities whose certificates the file accepts for a host. */
+export const authoritiesFor = (file: string, address: string, port: number): readonly Buffer[] =>
+  linesFor(file, address, port).flatMap(({ authority, blob }) => (authority ? [blob] : []))
+
+export const isRevoked = (file: string, address: string, port: number, key: Buffer): boolean =>
+  linesFor(file, address, port).some(({ revoked, blob }) => revoked && blob.equals(key))
+
 /** Returns the name of a host in known_hosts, which contains the port only if it is not 22. */
 export const knownHostName = (address: string, port: number): string =>
   port === 22 ? address.toLowerCase() : `[${address.toLowerCase()}]:${port}`
@@ -73,21 +82,30 @@ export const fingerprint = (key: Buffer): string =>
  * Source: OpenSSH, sshconnect.c, `check_host_key`, case `HOST_NEW`.
  */
 function entriesFor(file: string, address: string, port: number): readonly KnownHost[] {
-  const lines = file.split('\n').flatMap((text, index) => parseLine(text.trim(), index + 1))
+  const lines = linesOf(file).filter(({ authority }) => !authority)
   const named = (name: string) => lines.filter(({ patterns }) => namesHost(patterns, name))
   const own = named(knownHostName(address, port))
   return own.some(({ revoked }) => !revoked) ? own : [...own, ...named(knownHostName(address, 22))]
 }
+
+/** Returns the lines for a host, with this port or without one. */
+const linesFor = (file: string, address: string, port: number): readonly KnownHost[] =>
+  linesOf(file).filter(({ patterns }) =>
+    [port, 22].some((each) => namesHost(patterns, knownHostName(address, each))),
+  )
+
+const linesOf = (file: string): readonly KnownHost[] =>
+  file.split('\n').flatMap((text, index) => parseLine(text.trim(), index + 1))
 
 function parseLine(text: string, line: number): readonly KnownHost[] {
   if (text === '' || text.startsWith('#')) return []
   const words = text.split(/\s+/)
   const marker = text.startsWith('@') ? words.shift() : undefined
   const [patterns, type, base64] = words
-  // `@cert-authority` marks a key that signs host keys. It is not a host key itself.
-  if (marker !== undefined && marker !== '@revoked') return []
+  const [revoked, authority] = [marker === '@revoked', marker === '@cert-authority']
+  if (marker !== undefined && !revoked && !authority) return []
   if (patterns === undefined || type === undefined || base64 === undefined) return []
-  return [{ line, revoked: marker === '@revoked', patterns, type, blob: Buffer.from(base64, 'base64') }]
+  return [{ line, revoked, authority, patterns, type, blob: Buffer.from(base64, 'base64') }]
 }
 
 function namesHost(patterns: string, name: string): boolean {
@@ -105,7 +123,7 @@ function matchesHash(pattern: string, name: string): boolean {
   return expected.equals(Buffer.from(hash, 'base64'))
 }
 
-function matchesPattern(pattern: string, name: string): boolean {
+export function matchesPattern(pattern: string, name: string): boolean {
   const source = (pattern.startsWith('[') ? comparable(pattern) : bareAddress(pattern))
     .replace(/[\\^$.+()|{}[\]]/g, '\\$&')
     .replaceAll('*', '.*')

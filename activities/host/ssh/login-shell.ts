@@ -17,8 +17,8 @@ export const shellQuestion = `printf %s '${sample}'`
 export const shellByAnswer = (stdout: string): LoginShell => (stdout.includes(sample) ? 'posix' : 'other')
 
 /** Returns the command line that runs `argv` in a login shell. `AfterMark` reads its outputs. */
-export function commandLine(shell: LoginShell, argv: readonly string[]): string {
-  const line = `${printMark}${shellCommand(argv)}`
+export function commandLine(shell: LoginShell, argv: readonly string[], replacesShell = false): string {
+  const line = `${printMark}${replacesShell ? 'exec ' : ''}${shellCommand(argv)}`
   return shell === 'posix' ? line : throughSh(line)
 }
 

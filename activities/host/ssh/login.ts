@@ -1,6 +1,58 @@
-import type { Duplex } from 'node:stream'
-import type { Client, ClientChannel } from 'ssh2'
+import type { Duplex, Readable } from 'node:stream'
 import { messageOf } from '../../../dsl/util/text.ts'
+import { ActionError } from '../../common/failure.ts'
+
+export interface ConnectSettings {
+  /** Covers TCP, key exchange and login together. With OpenSSH it ends before the login. */
+  readonly connectTimeoutMs: number
+  /** A dead link is detected after about `keepaliveCount + 1` intervals. */
+  readonly keepaliveIntervalMs: number
+  readonly keepaliveCount: number
+  /** False if ssh2 must not use the SSH agent. Default true. */
+  readonly agent?: boolean
+  /** Called when the first bytes of the SSH server arrive. */
+  readonly onGreeting?: () => void
+}
+
+export const defaultConnectSettings: ConnectSettings = {
+  connectTimeoutMs: 10_000,
+  keepaliveIntervalMs: 2_000,
+  keepaliveCount: 3,
+}
+
+/**
+ * A running command. The event `close` comes when its output was read. It has the exit code, or `null` and the name of a
+ * signal, or nothing if neither arrived.
+ */
+export interface SshChannel extends Duplex {
+  readonly stderr: Readable
+  close(): void
+}
+
+/** What carries a login: the library ssh2, or a control master of OpenSSH. */
+export interface Transport {
+  /** Throws an error with the message "Unable to exec", as ssh2 does, if the command may have reached the host. */
+  exec(line: string): Promise<SshChannel>
+  /** Throws `ChannelRefused` if the host answers that it cannot. */
+  forward(address: string, port: number): Promise<Duplex>
+  /** Says goodbye to the host. */
+  end(): void
+  destroy(): void
+}
+
+/** The host did not open a channel. Source of the reasons: RFC 4254, section 5.1. */
+export class ChannelRefused extends Error {
+  override readonly name = 'ChannelRefused'
+  readonly reason: number
+
+  constructor(reason: number, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+/** The host answers, but this machine has no key or algorithm that it accepts. */
+export class LoginRefused extends ActionError {}
 
 /** The connection broke. If `sent` is false, the host never received the command. */
 export class ConnectionLost extends Error {
@@ -16,31 +68,27 @@ export class ConnectionLost extends Error {
 /** The time that a host has to close its end of a connection. */
 const closeTimeoutMs = 2_000
 
-/** One login to a host: a TCP connection with as many sessions as the SSH server allows. */
+/** One login to a host: a connection with as many sessions as the SSH server allows. */
 export class Login {
   readonly closed: Promise<void>
-  readonly #client: Client
-  readonly #abandon: () => void
+  readonly #transport: Transport
+  #onClose = (): void => undefined
   #open = true
-  #lastError = 'the host closed the connection'
+  #lastError: string | undefined
   #sessions = 0
   #limit = Infinity
 
-  constructor(client: Client, socket: Duplex) {
-    this.#client = client
-    let onClose = (): void => undefined
-    this.closed = new Promise((resolve) => (onClose = resolve))
-    this.#abandon = () => {
-      this.#open = false
-      socket.destroy()
-      onClose()
-    }
-    // A channel through a bastion stays half open when the host ends the connection.
-    client.once('end', this.#abandon).once('close', this.#abandon)
-    client.on('error', (error) => {
-      this.#open = false
-      this.#lastError = error.message
-    })
+  constructor(transport: Transport) {
+    this.#transport = transport
+    this.closed = new Promise((resolve) => (this.#onClose = resolve))
+  }
+
+  /** The connection has ended. The first reason counts. */
+  lose(why?: string): void {
+    this.#open = false
+    this.#lastError ??= why
+    this.#transport.destroy()
+    this.#onClose()
   }
 
   get open(): boolean {
@@ -48,7 +96,7 @@ export class Login {
   }
 
   get lastError(): string {
-    return this.#lastError
+    return this.#lastError ?? 'the host closed the connection'
   }
 
   /** True if the host will probably accept another session, judged by earlier refusals. */
@@ -64,54 +112,32 @@ export class Login {
   /**
    * Starts a command line in a new session. Throws `ConnectionLost`; `sent` is false if the host refused the session.
    */
-  async exec(commandLine: string): Promise<ClientChannel> {
+  async exec(commandLine: string): Promise<SshChannel> {
     this.#sessions++
     try {
-      const channel = await this.#exec(commandLine)
+      const channel = await this.#transport.exec(commandLine)
       channel.once('close', () => this.#sessions--)
       return channel
     } catch (error) {
       this.#sessions--
-      const refused = this.#open && error instanceof ConnectionLost && !error.sent
-      if (refused && this.inUse) this.#limit = this.#sessions
-      throw error
+      const message = messageOf(error)
+      const sent = message === 'Unable to exec'
+      if (this.#open && !sent && this.inUse) this.#limit = this.#sessions
+      throw new ConnectionLost(this.#open ? message : this.lastError, sent)
     }
   }
 
   /** Opens a TCP connection from the host. */
   forward(address: string, port: number): Promise<Duplex> {
-    return new Promise((resolve, reject) => {
-      this.#client.forwardOut('127.0.0.1', 0, address, port, (error, channel) => {
-        if (error === undefined) resolve(channel)
-        else reject(error)
-      })
-    })
+    return this.#transport.forward(address, port)
   }
 
   async close(): Promise<void> {
     this.#open = false
-    this.#client.end()
+    this.#transport.end()
     // A host without power never closes its end.
-    const timer = setTimeout(this.#abandon, closeTimeoutMs)
+    const timer = setTimeout(() => this.lose(), closeTimeoutMs)
     await this.closed
     clearTimeout(timer)
-  }
-
-  /** Sets `sent` by ssh2's message: "Unable to exec" is the only error after the request was sent. */
-  #exec(commandLine: string): Promise<ClientChannel> {
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown): void => {
-        const message = messageOf(error)
-        reject(new ConnectionLost(this.#open ? message : this.#lastError, message === 'Unable to exec'))
-      }
-      try {
-        this.#client.exec(commandLine, (error, channel) => {
-          if (error === undefined) resolve(channel)
-          else fail(error)
-        })
-      } catch (error) {
-        fail(error)
-      }
-    })
   }
 }

@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto'
-import type { ClientChannel } from 'ssh2'
+import type { SshChannel } from './login.ts'
 import { AfterMark } from './after-mark.ts'
 import { shellCommand } from './quote.ts'
 import type { Exited } from './remote-host.ts'
 
 /** A shell on a host that reads commands from its stdin and runs them one after another. */
 export class OpenShell {
-  readonly #channel: ClientChannel
+  readonly #channel: SshChannel
   readonly #marks = { stdout: new AfterMark(), stderr: new AfterMark() }
   #running: Running | undefined
   #closed = false
 
   /** The channel runs a `commandLine`. */
-  constructor(channel: ClientChannel) {
+  constructor(channel: SshChannel) {
     this.#channel = channel
     channel.on('error', () => {})
     channel.on('data', (chunk: Buffer) => this.#take('stdout', chunk))

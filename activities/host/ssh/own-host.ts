@@ -54,7 +54,8 @@ export function ownHost(
 }
 
 function isThisMachine({ address, ssh }: Host): boolean {
-  if (ssh.via !== undefined) return false
+  // An SSH configuration may lead anywhere.
+  if (ssh.via !== undefined || ssh.openssh !== undefined) return false
   if (isLoopback(address)) return true
   return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
 }

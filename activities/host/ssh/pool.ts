@@ -1,8 +1,10 @@
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { InputError } from '../../common/failure.ts'
 import { hostNamed } from '../../common/look-up.ts'
-import { connect, type ConnectSettings } from './connect.ts'
-import type { Connection } from './connection.ts'
+import { Connection } from './connection.ts'
+import type { ConnectSettings } from './login.ts'
+import { logInWithOpenSsh } from './openssh-login.ts'
+import { logInWithSsh2 } from './ssh2-login.ts'
 
 /** Shares one connection per host. Opens it on first use, and again after it broke. */
 export class ConnectionPool {
@@ -18,7 +20,7 @@ export class ConnectionPool {
     this.#settings = settings
   }
 
-  /** Returns an open connection. Throws the errors of `connect`. The next call tries again. */
+  /** Returns an open connection. Throws the errors of a login. The next call tries again. */
   async connection(name: string): Promise<Connection> {
     const existing = this.#connections.get(name)
     if (existing === undefined) return this.#open(name)
@@ -61,11 +63,15 @@ export class ConnectionPool {
 
   async #connect(host: Host): Promise<Connection> {
     refuseLoop(this.#inventory.hosts, host)
-    const via = host.ssh.via === undefined ? undefined : await this.connection(host.ssh.via)
+    const { via: bastion, openssh } = host.ssh
+    const via = bastion === undefined || openssh ? undefined : await this.connection(bastion)
     let over = false
     const onGreeting = () => void (over || this.#greeted.add(host.name))
+    const settings = { ...this.#settings, onGreeting }
+    const logIn = () =>
+      openssh ? logInWithOpenSsh(this.#inventory.hosts, host, settings) : logInWithSsh2(host, via, settings)
     try {
-      return await connect(host, via, { ...this.#settings, onGreeting })
+      return new Connection(host, await logIn(), logIn)
     } finally {
       over = true
       this.#greeted.delete(host.name)

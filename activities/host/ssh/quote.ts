@@ -12,3 +12,7 @@ function shellWord(word: string): string {
   if (/\p{Surrogate}/u.test(word)) throw new TypeError(`Not valid Unicode: ${JSON.stringify(word)}.`)
   return `'${word.replaceAll("'", `'\\''`)}'`
 }
+
+/** Joins words to a line for a shell. Quotes only the words that need it, because people read the line. */
+export const typed = (words: readonly string[]): string =>
+  words.map((word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : shellWord(word))).join(' ')

@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream'
-import type { ClientChannel } from 'ssh2'
+import type { SshChannel } from './login.ts'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { shellScript } from '../../common/shell-script.ts'
@@ -40,7 +40,7 @@ const noProgram =
   'it has none of perl, python3, bash, socat and nc to relay a connection. Install one of them, or set AllowTcpForwarding in its sshd_config'
 
 /** Waits until the relay command on this channel has connected. */
-export function relayOn(channel: ClientChannel, signal: AbortSignal): Promise<Dialled> {
+export function relayOn(channel: SshChannel, signal: AbortSignal): Promise<Dialled> {
   return new Promise((resolve) => {
     const [stdout, stderr, said] = [new AfterMark(), new AfterMark(), new Tail(300)]
     let line = Buffer.alloc(0)
@@ -68,7 +68,7 @@ export function relayOn(channel: ClientChannel, signal: AbortSignal): Promise<Di
 
 const opened = Buffer.from('open\n')
 
-function streamOf(channel: ClientChannel, first: Buffer): Duplex {
+function streamOf(channel: SshChannel, first: Buffer): Duplex {
   const stream = new Duplex({
     allowHalfOpen: false,
     final: (done) => {

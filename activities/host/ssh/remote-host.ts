@@ -37,7 +37,7 @@ export interface RemoteCommand {
   readonly reads?: true
   /** The output may contain keys and values of the cluster. The record stores only its digest. */
   readonly prints?: 'data'
-  /** For `exec`: uses `sudo -n` if `ssh.sudo` is set. A job always does. */
+  /** For `exec`: uses sudo if `ssh.sudo` is set. A job always does. */
   readonly privileged?: boolean
   /** For `exec`. Default 30 s. A job has no timeout. */
   readonly timeoutMs?: number

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
-import type { ClientChannel } from 'ssh2'
+import type { SshChannel } from './login.ts'
 import { Shells } from './shells.ts'
 
 // Only the queue is tested here, with a fixed clock and channels that run nothing. hosts.test.ts uses real shells.
@@ -13,7 +13,7 @@ const sudo = ['sudo']
 async function allBusy() {
   const channel = (): unknown => Object.assign(new PassThrough(), { stderr: new PassThrough() })
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a shell that runs nothing uses only the streams
-  const shells = new Shells(async () => channel() as ClientChannel)
+  const shells = new Shells(async () => channel() as SshChannel)
   const [shell] = await Promise.all([1, 2, 3].map(() => shells.take(sudo)))
   if (!shell) throw new Error('No shell was opened.')
   return { shells, shell }

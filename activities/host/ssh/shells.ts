@@ -1,8 +1,8 @@
-import type { ClientChannel } from 'ssh2'
+import type { SshChannel } from './login.ts'
 import { OpenShell } from './open-shell.ts'
 
 /** Starts a shell that reads commands from its stdin. `rights` is the beginning of its command line, such as sudo. */
-type StartShell = (rights: readonly string[]) => Promise<ClientChannel>
+type StartShell = (rights: readonly string[]) => Promise<SshChannel>
 
 /**
  * Shells on a host that stay open for a minute, for commands that change nothing. A session for each command costs

@@ -32,8 +32,15 @@ test('a connection that breaks while bytes are read is a failure of the host', a
 test('a connection that breaks in a pipe is a failure of the receiving host', async () => {
   hosts = createHosts(lab.inventory)
   const [from, to] = [hosts.host('a'), hosts.host('b')]
-  const piping = pipeBetween({ from, read: endless, to, write: ['sh', '-c', 'cat >/dev/null'], signal })
-  setTimeout(() => void lab.processes['b']?.dropConnections(), 1000)
+  const piping = pipeBetween({
+    from,
+    read: endless,
+    to,
+    write: ['sh', '-c', 'touch piping; cat >/dev/null'],
+    signal,
+  })
+  const begun = to.exec({ argv: ['sh', '-c', 'until [ -e piping ]; do sleep 0.1; done'] })
+  void begun.then(() => lab.processes['b']?.dropConnections())
   await expect(piping).rejects.toMatchObject({
     name: 'UnknownOutcomeError',
     message: expect.stringMatching(/^The connection broke while sh on b \(/),

@@ -1,0 +1,81 @@
+import { createECDH, randomBytes } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import { byte, encoded, Packets, type WireField, type WireReader } from './wire.ts'
+
+/** Source: RFC 4253, section 12, and RFC 5656, section 7.1. */
+const [offer, exchange, reply] = [20, 30, 31]
+
+const certificateTypes = [
+  'ssh-ed25519',
+  'ecdsa-sha2-nistp256',
+  'ecdsa-sha2-nistp384',
+  'ecdsa-sha2-nistp521',
+  'rsa-sha2-512',
+  'rsa-sha2-256',
+].map((type) => `${type}-cert-v01@openssh.com`)
+
+/** The methods of key exchange, each with a public value for it. */
+const methods: Readonly<Record<string, () => Buffer>> = {
+  'curve25519-sha256': () => randomBytes(32),
+  'curve25519-sha256@libssh.org': () => randomBytes(32),
+  'ecdh-sha2-nistp256': () => createECDH('prime256v1').generateKeys(),
+  'ecdh-sha2-nistp384': () => createECDH('secp384r1').generateKeys(),
+}
+
+/**
+ * Returns the certificate of an SSH server, or undefined if it has none, and closes the socket. ssh2 cannot ask for one,
+ * so this begins a key exchange of its own, as ssh-keyscan does. The answer needs no proof: the authority has signed
+ * it, and the host proves at the login that it has the key.
+ */
+export function fetchCertificate(socket: Duplex, timeoutMs: number): Promise<Buffer | undefined> {
+  let timer: NodeJS.Timeout | undefined
+  return new Promise<Buffer | undefined>((resolve, reject) => {
+    const packets = new Packets()
+    let greeting: string | undefined = ''
+    const take = (chunk: Buffer): void => {
+      if (greeting !== undefined) {
+        greeting = `${greeting.slice(-8192)}${chunk.toString('latin1')}`
+        const [, rest] = /(?:^|\n)SSH-[^\n]*\n([^]*)/.exec(greeting) ?? []
+        if (rest === undefined) return
+        greeting = undefined
+        return take(Buffer.from(rest, 'latin1'))
+      }
+      for (const packet of packets.push(chunk)) {
+        const [, type] = [packet.byte(), packet.byte()]
+        if (type === reply) resolve(packet.string())
+        else if (type === offer && !answer(socket, packet)) resolve(undefined)
+      }
+    }
+    socket.on('data', (chunk: Buffer) => {
+      try {
+        take(chunk)
+      } catch (error) {
+        reject(error)
+      }
+    })
+    socket.on('error', reject).once('end', () => reject(new Error('the host closed the connection')))
+    timer = setTimeout(() => reject(new Error('its SSH server does not answer')), timeoutMs)
+    socket.write('SSH-2.0-quorate\r\n')
+  }).finally(() => {
+    clearTimeout(timer)
+    socket.destroy()
+  })
+}
+
+/** Answers the server's offer. Returns false if it has no certificate. Source: RFC 4253, section 7.1. */
+function answer(socket: Duplex, offered: WireReader): boolean {
+  offered.take(16)
+  const [exchanges = '', keys = '', ...others] = Array.from({ length: 10 }, () => offered.text())
+  const method = Object.entries(methods).find(([name]) => exchanges.split(',').includes(name))
+  const type = certificateTypes.find((each) => keys.split(',').includes(each))
+  if (method === undefined || type === undefined) return false
+  socket.write(packet(offer, { raw: randomBytes(16) }, method[0], type, ...others, byte(0), 0))
+  socket.write(packet(exchange, method[1]()))
+  return true
+}
+
+function packet(type: number, ...fields: readonly WireField[]): Buffer {
+  const payload = encoded(byte(type), ...fields)
+  const padding = 16 - ((payload.length + 5) % 8)
+  return encoded(encoded(byte(padding), { raw: payload }, { raw: Buffer.alloc(padding) }))
+}

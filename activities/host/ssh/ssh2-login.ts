@@ -1,0 +1,282 @@
+import { readFile } from 'node:fs/promises'
+import { connect as connectTcp } from 'node:net'
+import type { Duplex } from 'node:stream'
+import ssh2, { type ConnectConfig, type ServerHostKeyAlgorithm } from 'ssh2'
+import type { Host } from '../../../dsl/inventory/inventory.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
+import { type Contender, firstReached } from './race.ts'
+import type { Connection } from './connection.ts'
+import { fetchCertificate } from './fetch-certificate.ts'
+import { type CertifiedKey, judgeHostCertificate } from './host-certificate.ts'
+import { ChannelRefused, type ConnectSettings, Login, LoginRefused } from './login.ts'
+import { authoritiesFor, fingerprint, judgeHostKey, knownHostName, knownKeyTypes } from './known-hosts.ts'
+import { describeHost } from './ssh-words.ts'
+import { unreadable, type UserKeys, userKeys } from './user-keys.ts'
+import { WireReader } from './wire.ts'
+
+/**
+ * Logs in to a host with ssh2, over TCP or through `via`. The host key must match the known_hosts file. Throws
+ * `InputError` if a file named in the inventory cannot be read, `RefusedError` for an invalid host key, and
+ * `ActionError` otherwise.
+ */
+export async function logInWithSsh2(
+  host: Host,
+  via: Connection | undefined,
+  settings: ConnectSettings,
+): Promise<Login> {
+  const keys = await userKeys(host, settings.agent)
+  const knownHosts = await readFile(host.ssh.knownHosts, 'utf8').catch((cause: unknown) => {
+    throw unreadable(host, 'knownHosts', cause)
+  })
+  const deadline = Date.now() + settings.connectTimeoutMs
+  const remaining = () => ({ ...settings, connectTimeoutMs: Math.max(1, deadline - Date.now()) })
+  const open = (given: ConnectSettings) => (via ? openThrough(host, via, given) : openTcp(host, given))
+  const [address, { port }] = [keyAddress(host), host.ssh]
+  const hasKeys = knownKeyTypes(knownHosts, address, port).length > 0
+  if (hasKeys || authoritiesFor(knownHosts, address, port).length === 0)
+    return authenticate(host, await open(settings), { keys, knownHosts }, remaining())
+
+  const id = `${host.ssh.via} ${host.address} ${port}`
+  const kept = certificates.get(id)
+  const certificate =
+    kept ??
+    (await fetchCertificate(await open(settings), remaining().connectTimeoutMs).catch((cause: Error) => {
+      throw connectError(host, keys, cause)
+    }))
+  if (certificate) certificates.set(id, certificate)
+  const certified = certificate
+    ? judgeHostCertificate(certificate, { knownHosts, address, port }, Date.now())
+    : { why: 'it has no certificate' }
+  try {
+    return await authenticate(host, await open(remaining()), { keys, knownHosts, certified }, remaining())
+  } catch (error) {
+    if (!(error instanceof RefusedError)) throw error
+    certificates.delete(id)
+    if (kept === undefined) throw error
+    return logInWithSsh2(host, via, settings)
+  }
+}
+
+/** The last certificate of each host. sshd counts connections without a login: sshd_config(5), `PerSourcePenalties`. */
+const certificates = new Map<string, Buffer>()
+
+function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    const socket = connectTcp({ host: host.address, port: host.ssh.port, noDelay: true, keepAlive: true })
+    const timer = setTimeout(() => socket.destroy(timedOut(connectTimeoutMs)), connectTimeoutMs)
+    socket.once('error', (cause) => {
+      clearTimeout(timer)
+      reject(unreached(host, cause))
+    })
+    socket.once('connect', () => {
+      clearTimeout(timer)
+      socket.removeAllListeners('error')
+      resolve(socket)
+    })
+  })
+}
+
+const timedOut = (timeoutMs: number): Error => new Error(`no answer within ${timeoutMs / 1000} s`)
+
+async function openThrough(
+  host: Host,
+  via: Connection,
+  { connectTimeoutMs }: ConnectSettings,
+): Promise<Duplex> {
+  const contender: Contender = async (signal) => {
+    const dialled = await via.dial(host.address, host.ssh.port, signal)
+    if ('stream' in dialled) return dialled
+    return { silence: 'unknown', why: 'failed' in dialled ? dialled.failed || 'it failed' : dialled.cannot }
+  }
+  const result = await firstReached([contender], { leadMs: 0, timeoutMs: connectTimeoutMs })
+  if ('stream' in result) return result.stream
+  throw new ActionError(
+    `Host ${describeHost(host)} cannot be reached through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
+      `Check that ${via.host.name} reaches that address and allows TCP forwarding.`,
+  )
+}
+
+interface Credentials {
+  readonly keys: UserKeys
+  readonly knownHosts: string
+  /** Set if known_hosts has only an authority for the host. */
+  readonly certified?: CertifiedKey
+}
+
+function authenticate(
+  host: Host,
+  socket: Duplex,
+  credentials: Credentials,
+  settings: ConnectSettings,
+): Promise<Login> {
+  return new Promise((resolve, reject) => {
+    const client = new ssh2.Client()
+    let refusal: Error | undefined
+    const verify = (key: Buffer): boolean => {
+      refusal = refuseHostKey(host, credentials, key)
+      return refusal === undefined
+    }
+    const fail = (cause: Error): void => {
+      // After a key that the agent does not sign with, ssh2 tries the next.
+      if (levelOf(cause) === 'agent') return
+      socket.destroy()
+      reject(refusal ?? connectError(host, credentials.keys, cause))
+    }
+    // The client may emit several errors, and an error without a listener ends the process.
+    client.on('error', fail)
+    client.once('close', () => fail(new Error('the host closed the connection')))
+    client.once('ready', () => {
+      client.removeAllListeners('error').removeAllListeners('close')
+      resolve(loginOver(client, socket))
+    })
+    client.connect({ ...clientConfig(host, credentials, settings), sock: socket, hostVerifier: verify })
+    socket.once('data', () => settings.onGreeting?.())
+  })
+}
+
+function loginOver(client: ssh2.Client, socket: Duplex): Login {
+  const login = new Login({
+    exec: (line) =>
+      new Promise((resolve, reject) => {
+        client.exec(line, (error, channel) => (error ? reject(error) : resolve(channel)))
+      }),
+    forward: (address, port) =>
+      new Promise((resolve, reject) => {
+        client.forwardOut('127.0.0.1', 0, address, port, (error, channel) =>
+          error ? reject(asRefusal(error)) : resolve(channel),
+        )
+      }),
+    end: () => void client.end(),
+    destroy: () => void socket.destroy(),
+  })
+  // A channel through a bastion stays half open when the host ends the connection.
+  client.once('end', () => login.lose()).once('close', () => login.lose())
+  client.on('error', ({ message }) => login.lose(message))
+  return login
+}
+
+const asRefusal = (error: Error): Error =>
+  'reason' in error && typeof error.reason === 'number'
+    ? new ChannelRefused(error.reason, error.message.replace(/^.*open failure: ?/, ''))
+    : error
+
+function clientConfig(
+  host: Host,
+  { keys, knownHosts, certified }: Credentials,
+  settings: ConnectSettings,
+): ConnectConfig {
+  const types =
+    certified && 'key' in certified
+      ? [new WireReader(certified.key).text()]
+      : knownKeyTypes(knownHosts, keyAddress(host), host.ssh.port)
+  return {
+    username: host.ssh.user,
+    authHandler: [...keys.methods],
+    readyTimeout: settings.connectTimeoutMs,
+    keepaliveInterval: settings.keepaliveIntervalMs,
+    keepaliveCountMax: settings.keepaliveCount,
+    algorithms: { serverHostKey: preferKnown(types) },
+  }
+}
+
+const hostKeyAlgorithms: readonly {
+  readonly type: string
+  readonly algorithms: readonly ServerHostKeyAlgorithm[]
+}[] = [
+  { type: 'ssh-ed25519', algorithms: ['ssh-ed25519'] },
+  { type: 'ecdsa-sha2-nistp256', algorithms: ['ecdsa-sha2-nistp256'] },
+  { type: 'ecdsa-sha2-nistp384', algorithms: ['ecdsa-sha2-nistp384'] },
+  { type: 'ecdsa-sha2-nistp521', algorithms: ['ecdsa-sha2-nistp521'] },
+  { type: 'ssh-rsa', algorithms: ['rsa-sha2-512', 'rsa-sha2-256'] },
+]
+
+/** Orders the algorithms so that a host with several keys shows one that known_hosts contains. */
+function preferKnown(types: readonly string[]): ServerHostKeyAlgorithm[] {
+  const known = hostKeyAlgorithms.filter(({ type }) => types.includes(type))
+  const others = hostKeyAlgorithms.filter(({ type }) => !types.includes(type))
+  return [...known, ...others].flatMap(({ algorithms }) => algorithms)
+}
+
+/** The known_hosts file has no key for a host. */
+export class UnknownHostKeyError extends RefusedError {
+  readonly host: Host
+  /** The key that the host shows, in SSH's wire format. */
+  readonly key: Buffer
+
+  constructor(message: string, host: Host, key: Buffer) {
+    super(message)
+    this.host = host
+    this.key = key
+  }
+}
+
+const keyAddress = ({ address, ssh }: Host): string => ssh.keyOf ?? address
+
+function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: Buffer): Error | undefined {
+  if (certified && 'key' in certified && certified.key.equals(key)) return undefined
+  const verdict = judgeHostKey(knownHosts, keyAddress(host), host.ssh.port, key)
+  const shown = `Host ${describeHost(host)} shows the key ${fingerprint(key)}`
+  const file = host.ssh.knownHosts
+  switch (verdict.kind) {
+    case 'known':
+      return undefined
+    case 'absent':
+      if (certified)
+        return new UnknownHostKeyError(
+          `${shown}. ${file} has an authority for the host, but ${'why' in certified ? certified.why : 'its certificate is for another key'}. ` +
+            'Give the host a valid certificate, or compare the fingerprint with the one on the host itself and add its key to that file.',
+          host,
+          key,
+        )
+      return new UnknownHostKeyError(
+        `${shown}, and ${file} has no key for ${knownHostName(keyAddress(host), host.ssh.port)}. ` +
+          'Compare the fingerprint with the one on the host itself, then add its key to that file.',
+        host,
+        key,
+      )
+    case 'revoked':
+      return new RefusedError(
+        `${shown}, which ${file}:${verdict.line} marks as revoked. Do not use this host.`,
+      )
+    case 'changed': {
+      const expected = verdict.expected
+        .map((entry) => `${entry.fingerprint} (line ${entry.line})`)
+        .join(' or ')
+      return new RefusedError(
+        `${shown}, but ${file} expects ${expected}. Either the host was reinstalled, or somebody intercepts the ` +
+          'connection. Check the fingerprint on the host itself before you change that file.',
+      )
+    }
+  }
+}
+
+const levelOf = (error: Error): unknown => ('level' in error ? error.level : undefined)
+
+const otherTransport =
+  'If `ssh` logs in there, set ssh.transport: openssh, which uses your SSH configuration.'
+
+function connectError(host: Host, { named }: UserKeys, cause: Error): ActionError {
+  const shown = `Host ${describeHost(host)}`
+  if (levelOf(cause) === 'client-authentication' || /Too many authentication failures/.test(cause.message))
+    return new LoginRefused(
+      `${shown}: login failed with ${named}. Add the public half of a key to ~/.ssh/authorized_keys of ${host.ssh.user}, ` +
+        `or correct ssh.user and ssh.identity. ${otherTransport}`,
+      { cause },
+    )
+  if (levelOf(cause) !== 'handshake') return unreached(host, cause)
+  return new LoginRefused(`${shown}: ${cause.message}. ${otherTransport}`, { cause })
+}
+
+const unreached = (host: Host, cause: Error): ActionError =>
+  new ActionError(`Host ${describeHost(host)}: ${explain(cause)} ${otherTransport}`, { cause })
+
+function explain(cause: Error): string {
+  const code = 'code' in cause ? cause.code : undefined
+  if (code === 'ECONNREFUSED') {
+    return 'the connection was refused. Start its SSH server, or correct address and ssh.port in the inventory.'
+  }
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
+    return 'its address cannot be resolved. Correct the address in the inventory, or the name service.'
+  }
+  return `it cannot be reached: ${cause.message}. Check the host, the network, and address and ssh.port in the inventory.`
+}

@@ -1,0 +1,179 @@
+import { randomBytes } from 'node:crypto'
+import type { Host } from '../../../dsl/inventory/inventory.ts'
+import { ActionError } from '../../common/failure.ts'
+import { programText } from '../../common/program-text.ts'
+import { resolveSecret } from '../../common/redact/secret-value.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
+import { printMarkToStderr } from './after-mark.ts'
+import { type SshChannel, ConnectionLost } from './login.ts'
+import type { Exited } from './remote-host.ts'
+import { describeHost } from './ssh-words.ts'
+
+/** The beginning of a command that runs as root. Plans and the record show it, whatever sudo needs on the host. */
+export const sudo: readonly string[] = ['sudo', '-n', '--']
+
+/** Returns the beginning of a command that gives it other rights. */
+export const rightsOf = (argv: readonly string[]): readonly string[] =>
+  sudo.every((word, at) => argv[at] === word) ? sudo : []
+
+/** What sudo needs on a host before it runs a command. */
+export interface SudoNeeds {
+  readonly terminal: boolean
+  readonly password: string | undefined
+}
+
+/** Returns advice if sudo said that it does not serve this user, else "". Source: the messages of sudoers(5). */
+export function whyNoSudo(said: string): string {
+  if (/^sudo(?:-rs)?: (?:a password is required|interactive authentication is required)/m.test(said))
+    return ' Name the password with ssh.sudoPassword, or let the user run sudo without one.'
+  if (/^sudo: sorry, you must have a tty/m.test(said))
+    return ' Install python3 or perl there, or turn requiretty off for the user.'
+  return ''
+}
+
+/** How `Sudo` uses its connection. */
+interface Sessions {
+  /** Runs a command as it is. */
+  run(argv: readonly string[]): Promise<Exited>
+  /** Runs a command that begins with sudo. */
+  runAsRoot(argv: readonly string[], needs: SudoNeeds): Promise<Exited>
+}
+
+class WrongPassword extends ActionError {}
+
+/** pam_faillock(8) locks an account after three wrong passwords within this time. */
+const wrongPasswordKeptMs = 15 * 60_000
+
+/** sudo on one host. It is tried once before any command uses it, so that a wrong password is sent only once. */
+export class Sudo {
+  readonly #host: Host
+  readonly #sessions: Sessions
+  #known:
+    { readonly password: string | undefined; readonly needs: Promise<SudoNeeds | undefined> } | undefined
+
+  constructor(host: Host, sessions: Sessions) {
+    this.#host = host
+    this.#sessions = sessions
+  }
+
+  /** Returns undefined if `sudo -n` needs nothing. Throws `ActionError` if sudo refuses the password. */
+  async needs(): Promise<SudoNeeds | undefined> {
+    const { name, ssh } = this.#host
+    if (!ssh.sudo) return undefined
+    const password =
+      ssh.sudoPassword && (await resolveSecret(ssh.sudoPassword, `ssh.sudoPassword of ${name}`))
+    if (this.#known !== undefined && this.#known.password === password) return this.#known.needs
+    return this.#keep(password, this.#find(password))
+  }
+
+  /** Answers sudo on a channel that runs `sudoArgv`. Returns when the command begins; after an error it never does. */
+  async answer(channel: SshChannel, { password }: SudoNeeds): Promise<void> {
+    try {
+      await answerSudo(this.#host, channel, password)
+    } catch (error) {
+      if (error instanceof WrongPassword) void this.#keep(password, Promise.reject(error))
+      channel.end().resume()
+      channel.close()
+      throw error
+    }
+  }
+
+  #keep(password: string | undefined, needs: Promise<SudoNeeds | undefined>): typeof needs {
+    const known = (this.#known = { password, needs })
+    const forget = () => void (this.#known === known && (this.#known = undefined))
+    needs.catch((error: unknown) =>
+      error instanceof WrongPassword ? setTimeout(forget, wrongPasswordKeptMs).unref() : forget(),
+    )
+    return needs
+  }
+
+  async #find(password: string | undefined): Promise<SudoNeeds | undefined> {
+    const nothing = [...sudo, 'sh', '-c', ':']
+    try {
+      const { stderr } = await this.#sessions.run(['env', 'LC_ALL=C', ...nothing])
+      const needs = { terminal: stderr.includes('must have a tty'), password }
+      // A refusal proves nothing: a rule of sudoers may allow other programs than `sh`.
+      if (!needs.terminal && password === undefined) return undefined
+      await this.#sessions.runAsRoot(nothing, needs)
+      return needs
+    } catch (error) {
+      throw error instanceof ConnectionLost ? new ConnectionLost(error.message, false) : error
+    }
+  }
+}
+
+const token = randomBytes(9).toString('hex')
+const [asks, allows] = [`quorate-password-${token}`, `quorate-allowed-${token}`]
+
+/** The line that it waits for separates the password from the command's stdin. */
+const asRoot = `printf %s ${allows} >&2; read -r _ || exit; ${printMarkToStderr}exec "$@"`
+
+/** A terminal of SSH would mix the outputs and could not end stdin, so the host makes one. */
+const withTerminal = String.raw`
+python=$1 perl=$2; shift 2
+for program in python3 /usr/libexec/platform-python python2; do
+  ! command -v "$program" >/dev/null 2>&1 || exec "$program" -E -S -c "import sys; del sys.path[0]
+$python" "$@"
+done
+! command -v perl >/dev/null 2>&1 || exec perl -e "$perl" -- "$@"
+exec "$@"
+`
+
+const programs = [programText('host/ssh/with-terminal.py'), programText('host/ssh/with-terminal.pl')]
+
+/** Returns the command that takes the place of `sudo -n -- ARGV`. Source: sudo(8), `-S` and `-p`. */
+export function sudoArgv(argv: readonly string[], { terminal, password }: SudoNeeds): readonly string[] {
+  return [
+    ...(terminal ? ['sh', '-c', withTerminal, 'quorate-terminal', ...programs] : []),
+    ...(password === undefined ? sudo : ['sudo', '-S', '-p', asks, '--']),
+    ...['sh', '-c', asRoot, 'quorate-root'],
+    ...argv.slice(sudo.length),
+  ]
+}
+
+const answerLimitMs = 60_000
+
+/** Sends the password only when sudo asks for it, and only once. */
+function answerSudo(host: Host, channel: SshChannel, password: string | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const who = `sudo on ${describeHost(host)}`
+    let [said, asked] = ['', false]
+    const end = (error?: Error): void => {
+      clearTimeout(timer)
+      channel.stderr.off('data', take).off('end', refused)
+      if (error) return reject(error)
+      channel.write('\n')
+      resolve()
+    }
+    const take = (chunk: Buffer): void => {
+      said = `${said.slice(-4000)}${chunk.toString()}`
+      if (said.includes(allows)) return end()
+      if (!said.includes(asks)) return
+      if (asked)
+        return end(
+          new WrongPassword(
+            `${who} did not accept the password. Correct ${host.ssh.sudoPassword}, which is its ssh.sudoPassword. ` +
+              'The same one is not tried again for 15 minutes, so that the account is not locked.',
+          ),
+        )
+      ;[said, asked] = ['', true]
+      channel.write(`${password}\n`)
+    }
+    const refused = (): void => {
+      channel.resume().once('close', (status?: number | null) => {
+        if (status === undefined)
+          return end(new ConnectionLost('the connection broke before sudo answered', false))
+        const last = redactedEnd(said.trim().split('\n').at(-1) ?? '', 500)
+        const message = `${who} ran no command. It said: ${JSON.stringify(last)}.${whyNoSudo(said)}`
+        // With `passwd_tries=1`, sudo does not ask again.
+        end(asked ? new WrongPassword(message) : new ActionError(message))
+      })
+    }
+    const late = () => end(new ActionError(`${who} did not answer within ${answerLimitMs / 1000} s.`))
+    const timer = setTimeout(late, answerLimitMs)
+    channel
+      .on('error', () => {})
+      .stderr.on('data', take)
+      .once('end', refused)
+  })
+}

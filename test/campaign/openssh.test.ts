@@ -1,0 +1,43 @@
+import { describe, jest } from '@jest/globals'
+import type * as hosts from '../../activities/host/ssh/hosts.ts'
+import type { Host } from '../../dsl/inventory/inventory.ts'
+import { mapValues } from '../../dsl/util/json.ts'
+import type * as labInventory from '../../lab/lab-inventory.ts'
+
+// The tests of jobs, copies, the way to etcd and crashes once more, with `transport: openssh` in their inventories.
+
+function overOpenSsh(host: Host): Host {
+  const { user, port, identity, knownHosts } = host.ssh
+  return { ...host, ssh: { ...host.ssh, openssh: { config: '/dev/null', user, port, identity, knownHosts } } }
+}
+
+jest.mock('../../activities/host/ssh/hosts.ts', (): typeof hosts => {
+  const actual = jest.requireActual<typeof hosts>('../../activities/host/ssh/hosts.ts')
+  return {
+    ...actual,
+    createHosts: (inventory, options) =>
+      actual.createHosts({ ...inventory, hosts: mapValues(inventory.hosts, overOpenSsh) }, options),
+  }
+})
+
+jest.mock('../../lab/lab-inventory.ts', (): typeof labInventory => {
+  const actual = jest.requireActual<typeof labInventory>('../../lab/lab-inventory.ts')
+  return {
+    ...actual,
+    labInventory: (lab) => {
+      const text = actual.labInventory(lab)
+      const changed = text.replace(/^( +)identity: /m, '$1transport: openssh\n$1config: /dev/null\n$&')
+      if (changed === text) throw new Error('The inventory of the lab has no line for its key.')
+      return changed
+    },
+  }
+})
+
+describe.each([
+  'activities/host/ssh/job',
+  'activities/host/ssh/streams',
+  'activities/host/ssh/own-host',
+  'activities/host/copy/copy',
+  'test/process/cuts',
+  'test/process/worker-crash',
+])('over OpenSSH: %s', (file) => void jest.requireActual(`../../${file}.test.ts`))
