@@ -13,7 +13,7 @@ description: |
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
-  snapshotHost: { type: string, default: '', description: 'Host of the snapshot. Default: the newest sound backup' }
+  snapshotHost: { type: string, default: '', description: 'Host of the snapshot or @worker. Default: newest backup' }
   snapshotPath: { type: string, default: '', description: Its path there. A file that ends with .age is decrypted }
   acknowledgeUnreachable:
     type: list
@@ -47,7 +47,8 @@ checks:
       - that: inputs.snapshotPath != "" || steps.survey.newestBackup.path != ""
         else: >-
           No sound backup of ${{ inputs.cluster }} was found. Name a snapshot with snapshotHost and snapshotPath, or use
-          etcd-restore-survivor. ${{ steps.survey.unknown.join(' ') }}
+          etcd-restore-survivor. For a file on this machine: --local --snapshot FILE.
+          ${{ steps.survey.unknown.join(' ') }}
   - set:
       host: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.host : inputs.snapshotHost }}'
       path: '${{ inputs.snapshotPath == "" ? steps.survey.newestBackup.path : inputs.snapshotPath }}'
@@ -109,14 +110,14 @@ steps:
   - set:
       behind: ${{ [steps.survey.knownRevision - steps.snapshot.revision, 0].max() }}
       upTo: up to ${{ steps.survey.knownRevision }}
-      own: ${{ steps.survey.backups.filter(b, b.sha256 == steps.sent.sha256) }}
+      own: ${{ (steps.survey.backups + steps.sent.backups).filter(b, b.sha256 == steps.sent.sha256) }}
       # Clients remember revisions, so the restored cluster must start above every revision that they can have seen.
       bumpBy: >-
         ${{ inputs.bump == 0 ? 0 : [inputs.bump,
         2 * ([steps.survey.knownRevision, steps.survey.knownIndex].max() - steps.snapshot.revision)].max() }}
   - set:
       unknown: >-
-        ${{ vars.own.exists(b, has(b.clusterId) && b.clusterId != steps.survey.clusterId) ?
+        ${{ vars.own.exists(b, has(b.clusterId) && !(steps.survey.clusterId in ["", b.clusterId])) ?
         "The backup belongs to another cluster ID than the data directories." : steps.survey.whyRevisionUnknown }}
       atLeast: '${{ vars.behind == 0 ? "" : ", at least " + string(vars.behind) + " revisions " + vars.upTo }}'
       takenAt: '${{ vars.own.size() > 0 ? vars.own[0].takenAt : "a time that nothing tells" }}'
@@ -302,11 +303,12 @@ steps:
 
   - phase: Take a backup, and update the clients
   - uses: snapshot.discard
-  - id: saved
-    call: etcd.try-backup
-    with: { otherwise: 'is restored, but has no backup yet' }
-  - id: told
-    call: etcd-after-change
+  - parallel: # Neither waits for a dead host of the other.
+      - id: saved
+        call: etcd.try-backup
+        with: { otherwise: 'is restored, but has no backup yet' }
+      - id: told
+        call: etcd-after-change
   - id: after
     uses: etcd.inspect
 

@@ -20,7 +20,7 @@ inputs:
     values: [recommended, survivor, snapshot]
     default: recommended
     description: 'What etcd is restored from. Default: what loses less'
-  snapshotHost: { type: string, default: '', description: 'Host of the snapshot. Default: the newest sound backup' }
+  snapshotHost: { type: string, default: '', description: 'Host of the snapshot or @worker. Default: newest backup' }
   snapshotPath: { type: string, default: '', description: 'For way: snapshot, its path on that host' }
   acknowledgeUnreachable:
     type: list

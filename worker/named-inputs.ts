@@ -1,4 +1,5 @@
 import type { Action, NameKind } from '../activities/engine/action/action.ts'
+import { workersMachine } from '../dsl/inventory/workers-machine.ts'
 import type { ActionSpec } from '../dsl/program/action-spec.ts'
 import type { Json, Template } from '../dsl/program/program.ts'
 import { isJsonList, isJsonMap, own, recordOf } from '../dsl/util/json.ts'
@@ -35,6 +36,15 @@ const special: Readonly<Record<string, NamedInputs>> = {
   'recover.plan': { snapshotHost: 'host', survivor: 'host' },
   'snapshot.distribute': { to: 'host' },
 }
+
+/** These inputs name a host, or the worker's machine. */
+const places: Readonly<Record<string, string>> = {
+  'recover.plan': 'snapshotHost',
+  'snapshot.distribute': 'host',
+}
+
+export const namesWorker = (action: string, input: string, value: string): boolean =>
+  value === workersMachine && own(places, action) === input
 
 /** The inputs of an action whose values have to be known to the worker. */
 export const namedInputsOf = cached(({ name, names, input }: NamingAction): readonly [string, NameKind][] =>

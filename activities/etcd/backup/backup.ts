@@ -6,7 +6,14 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { encryptedTo } from './age.ts'
 import type { BackupManifest } from './manifest.ts'
 import { loginReadable } from './etcdctl-access.ts'
-import { backupSource, backupStore, canTakeOn, recipientsValid, sourceHosts } from './preconditions.ts'
+import {
+  backupSource,
+  backupStore,
+  canStore,
+  canTakeOn,
+  recipientsValid,
+  sourceHosts,
+} from './preconditions.ts'
 import { sendFile } from './send-file.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
 import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
@@ -40,6 +47,10 @@ export const backup = defineAction({
       .boolean()
       .default(false)
       .describe("Leave room for a defragmentation on the member's disk"),
+    orOnMember: z
+      .boolean()
+      .default(false)
+      .describe("If the host for backups cannot take it, keep it in the work directory of the member's host"),
   }),
   output: z.strictObject({
     host: z.string().describe('Host that has the backup'),
@@ -79,11 +90,12 @@ export const backup = defineAction({
     // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
+    const isAstray = asked.orOnMember && (await canStore(asked, context)).is !== 'yes'
     const sources = await sourcesOf(context, seen, { hosts: sourceHosts(cluster, avoid), differing })
     const { member, place, staying, taken } = await fromFirstAble(sources, seen, async (source) => {
       const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
       if (room.is !== 'yes') return room.why
-      const at = placeFor(context, cluster, source.host)
+      const at = placeFor(context, isAstray ? undefined : cluster.backup, source.host)
       const stays = at.host === source.host && encrypt === undefined
       const snapshot = await takeSnapshot(context, {
         cluster,
@@ -188,7 +200,7 @@ async function fromFirstAble<Taken extends object>(
   })
 }
 
-function placeFor(context: ActionContext, { backup: store }: Cluster, member: string): BackupPlace {
+function placeFor(context: ActionContext, store: Cluster['backup'], member: string): BackupPlace {
   if (!store) return { host: member, directory: ownDirectory(context.host(member)) }
   return { host: store.host ?? member, directory: store.directory }
 }

@@ -63,23 +63,35 @@ export const backupSource: Precondition<Backing> = {
   },
 }
 
-export const backupStore: Precondition<Omit<Backing, 'avoid'>> = {
+export const backupStore: Precondition<Omit<Backing, 'avoid'> & { readonly orOnMember: boolean }> = {
   name: 'backup-store-writable',
-  requires: 'The host that the inventory names for backups answers, and has room in a writable directory.',
-  inputs: ['cluster', 'beforeDefragment'],
-  check: async ({ cluster: name, beforeDefragment }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const { host, directory = '' } = cluster.backup ?? {}
-    if (host === undefined) return yes
-    const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
-    // Without a status only the least room is checked. `backupSource` then refuses, unless the run starts members first.
-    const status = await Promise.any(asked).catch(() => undefined)
-    const keepsRoom = beforeDefragment && status !== undefined && memberOn(cluster, host) !== undefined
-    return hasRoom(context.host(host), [
-      { directory, bytes: snapshotBytes(status?.dbSizeBytes ?? 0), what: 'the backup' },
-      ...(keepsRoom ? [defragmentationNeed(layoutOn(cluster, host), status)] : []),
-    ])
-  },
+  requires:
+    'The host that the inventory names for backups answers, and has room in a writable directory, unless `orOnMember` is set.',
+  inputs: ['cluster', 'beforeDefragment', 'orOnMember'],
+  check: async (asked, context) => (asked.orOnMember ? yes : checkStore(asked, context)),
+}
+
+/** Tells whether the host for backups can take one. Never throws because of that host. */
+export async function canStore(asked: Omit<Backing, 'avoid'>, context: ActionContext): Promise<Answer> {
+  const seen = await attempt(() => checkStore(asked, context))
+  return 'why' in seen ? unknown(seen.why) : seen.value
+}
+
+async function checkStore(
+  { cluster: name, beforeDefragment }: Omit<Backing, 'avoid'>,
+  context: ActionContext,
+): Promise<Answer> {
+  const cluster = clusterNamed(context.inventory, name)
+  const { host, directory = '' } = cluster.backup ?? {}
+  if (host === undefined) return yes
+  const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
+  // Without a status only the least room is checked. `backupSource` then refuses, unless the run starts members first.
+  const status = await Promise.any(asked).catch(() => undefined)
+  const keepsRoom = beforeDefragment && status !== undefined && memberOn(cluster, host) !== undefined
+  return hasRoom(context.host(host), [
+    { directory, bytes: snapshotBytes(status?.dbSizeBytes ?? 0), what: 'the backup' },
+    ...(keepsRoom ? [defragmentationNeed(layoutOn(cluster, host), status)] : []),
+  ])
 }
 
 const statusOn = (context: ActionContext, cluster: string, host: string): Promise<EndpointStatus> =>

@@ -1,9 +1,11 @@
 import { createHash, randomBytes } from 'node:crypto'
+import { createReadStream } from 'node:fs'
 import { dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
+import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { pipeBetween } from '../../host/ssh/streams.ts'
+import { pipeBetween, pipeTo } from '../../host/ssh/streams.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { Transform } from './age.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
@@ -14,7 +16,8 @@ export interface FileOnHost {
 }
 
 export interface Sending {
-  readonly from: FileOnHost
+  /** Without a host, it is a file on the worker's machine. */
+  readonly from: { readonly host?: RemoteHost; readonly path: string }
   readonly to: FileOnHost
   /** Expected SHA-256 of the source file, in hex. */
   readonly sha256?: string
@@ -60,17 +63,22 @@ async function sendInto(part: string, sending: Sending): Promise<SentFile> {
   const { from, to, through = (read) => read, signal, onProgress } = sending
   const [read, arrived] = [tally(onProgress), tally()]
   const broken: Error[] = []
-  const exited = await pipeBetween({
-    from: from.host,
-    to: to.host,
-    signal,
-    read: ['cat', '--', from.path],
-    write: ['sh', '-c', 'umask 077; cat >"$1"', 'receive', part],
-    through: (source) => {
-      const whole = counted(source, read, () => whyNotRead(sending, read))
-      return counted(through(whole), arrived).on('error', (error) => broken.push(error))
-    },
-  }).catch((error: unknown) => {
+  const write = ['sh', '-c', 'umask 077; cat >"$1"', 'receive', part]
+  const passed = (source: Readable): Readable => {
+    const whole = counted(source, read, () => whyNotRead(sending, read))
+    return counted(through(whole), arrived).on('error', (error) => broken.push(error))
+  }
+  const piping = from.host
+    ? pipeBetween({
+        from: from.host,
+        to: to.host,
+        signal,
+        read: ['cat', '--', from.path],
+        write,
+        through: passed,
+      })
+    : pipeTo(to.host, `${from.path} of the worker`, write, () => passed(readOwn(from.path)), signal)
+  const exited = await piping.catch((error: unknown) => {
     throw broken[0] ?? error
   })
   if (broken[0]) throw broken[0]
@@ -79,6 +87,17 @@ async function sendInto(part: string, sending: Sending): Promise<SentFile> {
       `${to.path} on ${to.host.name} could not be written: ${redactedEnd(exited.stderr, 500)}`,
     )
   return { sizeBytes: arrived.bytes(), sha256: arrived.hex(), readSha256: read.hex() }
+}
+
+function readOwn(path: string): Readable {
+  const chunks = async function* () {
+    try {
+      yield* createReadStream(path)
+    } catch (cause) {
+      throw new ActionError(`${path} on the worker's machine cannot be read: ${messageOf(cause)}.`, { cause })
+    }
+  }
+  return Readable.from(chunks(), { objectMode: false })
 }
 
 interface Tally {
@@ -118,7 +137,7 @@ function counted(read: Readable, tallied: Tally, why?: () => string | undefined)
 
 function whyNotRead({ from, sha256 }: Sending, read: Tally): string | undefined {
   if (sha256 === undefined || read.hex() === sha256) return undefined
-  return `${from.path} on ${from.host.name} was not read in full, or it has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
+  return `${from.path} on ${from.host?.name ?? "the worker's machine"} was not read in full, or it has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
 }
 
 /** Creates the directory and removes the partial files of earlier tries. */

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { BackupManifest } from './manifest.ts'
 import { type Backup, backupPlaces, findBackups, whyNotSound } from './store.ts'
@@ -45,18 +46,27 @@ export async function describeBackups(
   const { backups, unknown } = await findBackups(context, cluster.name, backupPlaces(cluster, context))
   const isWanted = (id: string) => clusterId === undefined || id === clusterId
   const views: BackupView[] = []
+  const gone = new Map<string, string>()
   let sound = 0
   for (const [at, backup] of backups.entries()) {
     context.progress({ text: `backup ${at + 1} of ${backups.length}` })
-    const read = (isWanted(backup.manifest.clusterId) && sound < verify) || !backup.present
-    const why = read ? await whyNotSound(context, backup) : ''
+    const read =
+      (isWanted(backup.manifest.clusterId) && sound < verify && !gone.has(backup.host)) || !backup.present
+    const seen = read ? await attempt(() => whyNotSound(context, backup)) : { value: '' }
+    if ('why' in seen) {
+      // Its host has gone since it listed the backups. Each of its others would cost another timeout.
+      gone.set(backup.host, `The backups on ${backup.host} are unknown: ${seen.why}`)
+      views.push(viewOf(backup, '', 'unread'))
+      continue
+    }
+    const why = seen.value
     if (read && why === '') sound += 1
     views.push(viewOf(backup, why, why === '' ? (read ? 'sound' : 'unread') : 'broken'))
   }
   return {
     backups: views,
     newest: views.find((view) => view.state === 'sound' && isWanted(view.clusterId)) ?? noBackup,
-    unknown: [...unknown],
+    unknown: [...unknown, ...gone.values()],
   }
 }
 

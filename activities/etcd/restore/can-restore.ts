@@ -1,7 +1,6 @@
-import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { findBackups } from '../backup/store.ts'
 import { readMatchOutlook } from '../upgrade/match.ts'
 import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
@@ -11,9 +10,10 @@ import { movable } from '../data/preconditions.ts'
 import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
 import { readOwner } from '../managers/owner.ts'
-import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
+import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { shellCommand } from '../../host/ssh/quote.ts'
-import { noSnapshot, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
+import { findSnapshot } from './named-snapshot.ts'
+import { ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { snapshotDecryptable } from './snapshot-distribute.ts'
 import { whyTooOld } from './snapshot-verify.ts'
 import { checkSurvivor } from './survivor-preconditions.ts'
@@ -78,9 +78,12 @@ export async function canRestore(
         },
       ]
     }),
-    ...[...new Set([...seats.map(({ host }) => host), ...(source ? [source.host] : [])])].map(
-      (name) => () => roomOn(context, cluster, name, restore, source),
-    ),
+    ...[
+      ...new Set([
+        ...seats.map(({ host }) => host),
+        ...(source && source.host !== workersMachine ? [source.host] : []),
+      ]),
+    ].map((name) => () => roomOn(context, cluster, name, restore, source)),
   ]
   const answers = await Promise.all(checks.map((check) => attempt(check)))
   return {
@@ -106,15 +109,15 @@ async function sourceOf(
   }
   if (path === '') return yes
   if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
-  const [bytes, { backups }, decryptable] = await Promise.all([
-    measureSize(context.host(host), path),
-    findBackups(context, cluster.name, [{ host, directory: dirname(path) }]),
+  const [found, decryptable] = await Promise.all([
+    findSnapshot(context, { cluster: cluster.name, host, path }),
     snapshotDecryptable.check({ cluster: cluster.name, path }, context),
   ])
-  if (bytes === undefined) return noSnapshot(host, path)
+  if ('is' in found) return found
+  const { bytes, backup } = found
   if (decryptable.is !== 'yes') return decryptable
   if (!path.endsWith('.age') && bytes > 0 && bytes % pageBytes === 0) return withoutChecksum(host, path)
-  const version = backups.find((backup) => backup.path === path)?.manifest.storageVersion ?? ''
+  const version = backup?.manifest.storageVersion ?? ''
   return { host, bytes, version, needs: [] }
 }
 

@@ -25,7 +25,10 @@ export const recoverPlan = defineAction({
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     acknowledgeUnreachable,
-    snapshotHost: z.string().default('').describe('The host of the snapshot to restore, if that is known'),
+    snapshotHost: z
+      .string()
+      .default('')
+      .describe('The host of the snapshot to restore, or @worker, if that is known'),
     snapshotPath: z.string().default('').describe('Path of that snapshot'),
     survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
   }),

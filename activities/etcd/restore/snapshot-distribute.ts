@@ -1,19 +1,23 @@
 import { basename } from 'node:path/posix'
 import { z } from 'zod'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
+import { listOf } from '../../common/given.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { decryptWith, type Transform } from '../backup/age.ts'
 import { type FileOnHost, sendFile } from '../backup/send-file.ts'
 import { digestFunction, plainName } from '../../host/files/shell-functions.ts'
-import { type Backup, findBackups } from '../backup/store.ts'
+import type { Backup } from '../backup/store.ts'
+import { backupView, viewOf } from '../backup/view.ts'
 import { allOf, no, yes } from '../../common/answer.ts'
 import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
-import { hasRoom, measureSize } from '../../host/inspect/room.ts'
+import { hasRoom } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { noSnapshot, snapshotNeed } from './preconditions.ts'
+import { findSnapshot } from './named-snapshot.ts'
+import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
 
 export const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
@@ -27,26 +31,30 @@ export const snapshotDecryptable: Precondition<{ readonly cluster: string; reado
 }
 
 const roomForSnapshot: Precondition<{
+  readonly cluster: string
   readonly host: string
   readonly path: string
   readonly to: readonly string[]
 }> = {
   name: 'room-for-snapshot',
   requires: 'The snapshot exists, and the work directory of each host has room for a copy.',
-  inputs: ['host', 'path', 'to'],
+  inputs: ['cluster', 'host', 'path', 'to'],
   establishedBy: ['etcd.backup', 'survivor.try', 'host.run.change'],
-  check: async ({ host: from, path, to }, context) => {
-    const bytes = await measureSize(context.host(from), path)
-    if (bytes === undefined) return noSnapshot(from, path)
-    const answers = [...new Set(path.endsWith('.age') ? to : [from, ...to])].map(async (name) => {
-      const host = context.host(name)
-      const begun = await host.exec({
-        reads: true,
-        argv: ['test', '-d', receivedIn(host, context)],
-        privileged: true,
-      })
-      return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
-    })
+  check: async ({ cluster, host: from, path, to }, context) => {
+    const found = await findSnapshot(context, { cluster, host: from, path })
+    if ('is' in found) return found
+    const { bytes } = found
+    const answers = [...new Set(path.endsWith('.age') || from === workersMachine ? to : [from, ...to])].map(
+      async (name) => {
+        const host = context.host(name)
+        const begun = await host.exec({
+          reads: true,
+          argv: ['test', '-d', receivedIn(host, context)],
+          privileged: true,
+        })
+        return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
+      },
+    )
     return allOf(await Promise.all(answers))
   },
 }
@@ -59,13 +67,16 @@ export const snapshotDistribute = defineAction({
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host that has the snapshot'),
+    host: z
+      .string()
+      .describe(`The host that has the snapshot, or ${workersMachine} for the machine of the worker`),
     path: z.string().describe('Path of the snapshot on that host'),
     to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
   }),
   output: z.strictObject({
     paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
     sha256: z.string().describe('SHA-256 of the file on every host'),
+    backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),
   }),
   example: {
     cluster: 'demo',
@@ -73,60 +84,79 @@ export const snapshotDistribute = defineAction({
     path: '/var/lib/quorate/backups/demo.db',
     to: ['host-1', 'host-2'],
   },
+  // Tests of runbooks may leave this output out.
+  complete: (given) => ({ ...given, backups: listOf(given['backups']) }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [snapshotDecryptable, roomForSnapshot],
-  run: async ({ cluster: name, host, path, to }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const from = { host: context.host(host), path }
-    const directory = path.slice(0, path.lastIndexOf('/'))
-    const { backups } = await findBackups(context, name, [{ host, directory }])
-    const backup = backups.find((each) => each.path === path)
-    const through = await decryption(cluster, path)
-    if (!through) return distributeDirectly(context, { from, to, backup })
-    const sha256 = backup?.manifest.sha256
-    const file = basename(path).replace(/\.age$/, '')
-    const sent = await Promise.all(
-      to.map(async (target) => {
-        const place = {
-          host: context.host(target),
-          path: `${receivedIn(context.host(target), context)}/${file}`,
-        }
-        if (sha256 !== undefined && (await digestOf(place.host, place.path).catch(() => '')) === sha256)
-          return { host: target, path: place.path, sha256 }
-        const { sha256: arrived } = await sendFile({
-          from,
-          to: place,
-          signal: context.signal,
-          through,
-          ...(sha256 !== undefined && { arrives: sha256 }),
-        })
-        return { host: target, path: place.path, sha256: arrived }
-      }),
-    )
-    return {
-      paths: Object.fromEntries(sent.map((each) => [each.host, each.path])),
-      sha256: theSame(
-        sent.map((each) => each.sha256),
-        path,
-      ),
-    }
+  run: async ({ cluster, host, path, to }, context) => {
+    const found = await findSnapshot(context, { cluster, host, path })
+    if ('is' in found) throw new ActionError(found.why)
+    const { backup } = found
+    const through = await decryption(clusterNamed(context.inventory, cluster), path)
+    const sent = await distribute(context, { host, path, to, backup, through })
+    return { ...sent, backups: backup ? [viewOf(backup, '', 'sound')] : [] }
   },
 })
 
 interface Distribution {
-  readonly from: FileOnHost
+  readonly host: string
+  readonly path: string
   readonly to: readonly string[]
   readonly backup: Backup | undefined
+  readonly through: Transform | undefined
 }
 
-/** Copies the file on its host first, and from there to the others. */
-async function distributeDirectly(context: ActionContext, { from, to, backup }: Distribution) {
-  const directory = receivedIn(from.host, context)
-  const file = basename(from.path)
-  const argv = ['sh', '-c', copyHere, 'copy', from.path, directory, file]
-  await from.host.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
-  const others = to.filter((target) => target !== from.host.name)
-  const digest = digestOf(from.host, `${directory}/${file}`)
+interface Distributed {
+  readonly paths: Record<string, string>
+  readonly sha256: string
+}
+
+async function distribute(context: ActionContext, distribution: Distribution): Promise<Distributed> {
+  const { host, path, to, backup, through } = distribution
+  const file = basename(path).replace(/\.age$/, '')
+  const placeOn = (name: string): FileOnHost => ({
+    host: context.host(name),
+    path: `${receivedIn(context.host(name), context)}/${file}`,
+  })
+  const send = async (target: string): Promise<string> => {
+    const [place, sha256] = [placeOn(target), backup?.manifest.sha256]
+    if (sha256 !== undefined && (await digestOf(place.host, place.path).catch(() => '')) === sha256)
+      return sha256
+    const sent = await sendFile({
+      from: { path, ...(host !== workersMachine && { host: context.host(host) }) },
+      to: place,
+      signal: context.signal,
+      onProgress: (done) => context.progress({ text: `sending to ${target}`, done, unit: 'bytes' }),
+      ...(through && { through }),
+      ...(sha256 !== undefined && { arrives: sha256 }),
+    })
+    return sent.sha256
+  }
+  if (host === workersMachine) {
+    // A laptop has the slowest link, so the file crosses it once.
+    const [first = ''] = to
+    await send(first)
+    return spread(context, context.host(first), file, distribution)
+  }
+  if (through) {
+    const sha256 = theSame(await Promise.all(to.map(send)), path)
+    return { paths: Object.fromEntries(to.map((target) => [target, placeOn(target).path])), sha256 }
+  }
+  const argv = ['sh', '-c', copyHere, 'copy', path, receivedIn(context.host(host), context), file]
+  await context.host(host).job(jobKey(context, 'here'), { argv }, { signal: context.signal })
+  return spread(context, context.host(host), file, distribution)
+}
+
+/** Copies the run's copy of the snapshot from one host to the others. */
+async function spread(
+  context: ActionContext,
+  source: RemoteHost,
+  file: string,
+  { path, to, backup }: Distribution,
+): Promise<Distributed> {
+  const directory = receivedIn(source, context)
+  const others = to.filter((target) => target !== source.name)
+  const digest = digestOf(source, `${directory}/${file}`)
   const arrived = async (target: RemoteHost): Promise<boolean> =>
     (await digestOf(target, `${receivedIn(target, context)}/${file}`)) === (await digest)
   const [sha256] = await Promise.all([
@@ -134,7 +164,7 @@ async function distributeDirectly(context: ActionContext, { from, to, backup }: 
     ...others.map((target) =>
       copyAndCompare(
         {
-          from: from.host,
+          from: source,
           fromPath: directory,
           to: context.host(target),
           toPath: receivedIn(context.host(target), context),
@@ -147,8 +177,8 @@ async function distributeDirectly(context: ActionContext, { from, to, backup }: 
       ),
     ),
   ])
-  refuseChanged(backup, sha256, from.path)
-  if (others.length === to.length) await discard(from.host, context)
+  refuseChanged(backup, sha256, path)
+  if (others.length === to.length) await discard(source, context)
   const paths = to.map((target) => [target, `${receivedIn(context.host(target), context)}/${file}`])
   return { paths: Object.fromEntries(paths), sha256 }
 }

@@ -50,6 +50,18 @@ export function pipeBetween({ from, read, to, write, through, signal }: Pipe): P
   return overSsh(to).receiveFrom(overSsh(from), read, write, signal, through)
 }
 
+/** Pipes data of this process into a command. `what` names the data in a plan. See `SshHost.send`. */
+export function pipeTo(
+  to: RemoteHost,
+  what: string,
+  write: readonly string[],
+  read: () => Readable,
+  signal: AbortSignal,
+): Promise<Exited> {
+  to.refuseTransfer?.(what)
+  return overSsh(to).send(write, { stdin: read(), signal })
+}
+
 /** Connects from a host to a TCP port. A plan does so too, so the caller must change nothing through the connection. */
 export function connectFrom(
   host: RemoteHost,
