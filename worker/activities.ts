@@ -15,7 +15,13 @@ import type { Json } from '../dsl/program/program.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import { findOpening, type FoundOpening, type OpeningRequest } from '../dsl/expression/waited-time.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
-import type { HostLocks, HostLocksRequest, LockHolder } from '../workflows/contract/lock.ts'
+import type {
+  HostLocks,
+  HostLocksRequest,
+  LockHolder,
+  MarksFound,
+  MarksRequest,
+} from '../workflows/contract/lock.ts'
 import type {
   EvidenceRequest,
   FleetLoaded,
@@ -46,12 +52,14 @@ import { attemptNumber } from './hand-back.ts'
 import { type AroundStep, withHooks } from './step-hooks.ts'
 import { findLockHolder, whyUnlocked } from './holder.ts'
 import { readHostLocks, readLockedHosts } from './host-locks.ts'
+import type { Marks } from './marks.ts'
 import { notifyChannels } from './notify.ts'
 import { preflight } from './preflight.ts'
 import { recordEvidence } from './put-on-record.ts'
 
 export interface ActivityOptions extends BeginOptions {
   readonly catalogue: ReadonlyMap<string, Action>
+  readonly marks: Pick<Marks, 'serve' | 'whyNotAlone'>
   /** Reads the figures of a recovery from the record. */
   readonly recovery: (key: string) => Promise<Recovery | undefined>
   /** Receives a line for each notice without a step that was not delivered. */
@@ -69,6 +77,7 @@ export interface OwnActivities {
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
   readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
+  readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound>
   readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void>
   readonly 'quorate.probe': (request: MonitorRequest) => Promise<Availability | null>
   readonly 'quorate.watch': (request: MonitorRequest) => Promise<Availability | null>
@@ -95,6 +104,8 @@ export function createActivities(
     'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
     'quorate.holder': (request) => withRedaction(() => findLockHolder(options.client, request, heartbeats())),
     'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),
+    'quorate.marks': (request) =>
+      withRedaction(() => withHeartbeat((signal) => options.marks.serve(request, signal))),
     'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
     'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
     'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),
@@ -122,9 +133,16 @@ async function notify(
   return result
 }
 
-function activityFor(action: Action, { environment, client, hooks = [] }: ActivityOptions): ActionActivity {
+function activityFor(
+  action: Action,
+  { environment, client, marks, hooks = [] }: ActivityOptions,
+): ActionActivity {
   const perform: ActionActivity = async (request) => {
-    const attempt = attemptOf(request, client, Context.current())
+    const context = Context.current()
+    const attempt: Attempt = {
+      ...attemptOf(request, client, context),
+      whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
+    }
     try {
       return await withRedaction(() => executeAction(action, request, environment, attempt))
     } catch (error) {

@@ -112,6 +112,7 @@ async function withContext(
     evidence: true,
     inTurns: true,
     longLoops: true,
+    marks: true,
     taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(options),
     ui,

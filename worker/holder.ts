@@ -82,6 +82,33 @@ export async function openLock(client: Client, address: LockAddress): Promise<Op
     : undefined
 }
 
+/** What this worker's Temporal server knows. */
+export interface OwnLocks {
+  /** The clusters that are locked. The list may lag behind. */
+  clusters(): Promise<readonly string[]>
+  holder(cluster: string): Promise<LockMemo | undefined>
+  /** True if the run is one of this server, open or not. */
+  knows(run: Pick<LockMemo, 'run' | 'key'>): Promise<boolean>
+}
+
+/** The locks of clusters that the runs of a task queue hold. */
+export const ownLocks = (client: Client, taskQueue: string): OwnLocks => ({
+  async clusters() {
+    const prefix = lockId({ cluster: '' })
+    const query = `WorkflowType = "quorateLock" AND ExecutionStatus = "Running" AND TaskQueue = ${JSON.stringify(taskQueue)}`
+    const clusters: string[] = []
+    for await (const { workflowId } of client.workflow.list({ query }))
+      if (workflowId.startsWith(prefix)) clusters.push(workflowId.slice(prefix.length))
+    return clusters
+  },
+  holder: async (cluster) => (await openLock(client, { cluster }))?.memo,
+  // The server refuses a run ID that is no UUID.
+  knows: async ({ run, key }) =>
+    /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(key) &&
+    run !== '' &&
+    (await describe(client, run, key)) !== undefined,
+})
+
 const nobody: LockMemo = { run: 'unknown', key: '', runbook: 'unknown', by: 'unknown', sinceMs: 0 }
 
 /** Returns true if the run is open. A run that continued as new has several executions, and counts as one run. */
@@ -90,9 +117,9 @@ async function isRunning(client: Client, { run, key }: LockMemo): Promise<boolea
   return found?.status.name === 'RUNNING' && found.raw.workflowExecutionInfo?.firstRunId === key
 }
 
-async function describe(client: Client, id: string) {
+async function describe(client: Client, id: string, runId?: string) {
   try {
-    return await client.workflow.getHandle(id).describe()
+    return await client.workflow.getHandle(id, runId).describe()
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return undefined
     throw error

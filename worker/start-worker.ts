@@ -18,8 +18,10 @@ import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { startCollecting } from './collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './configuration.ts'
+import { ownLocks } from './holder.ts'
 import { loadInventory } from './inventory.ts'
 import { learnChannels, learnInventory } from './known-secrets.ts'
+import { Marks } from './marks.ts'
 import { type OpenRecord, openRecord } from './open-record.ts'
 import { loadPolicy } from './policy.ts'
 import { loadOwn } from './own-actions.ts'
@@ -121,6 +123,7 @@ async function serve(
     ? { ...plain, hosts: (current) => watching.hosts(plain.hosts(current)) }
     : plain
   const client = new Client({ connection, namespace })
+  const marks = new Marks(environment, ownLocks(client, taskQueue))
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])
   const shared = {
@@ -152,6 +155,7 @@ async function serve(
     activities: createActivities({
       ...shared,
       environment,
+      marks,
       refuseOutdated,
       hooks: [stopping.hook, logSteps(log), ...(watching ? [watching.steps] : [])],
       policy: () => loadPolicy(configuration.policy),
@@ -179,7 +183,7 @@ async function serve(
     onEnded: (row) => logRunEnd(row, log),
   })
   const listing = keepCatalogue({ ...shared, inventory: () => environment.inventory() })
-  const ended = runThenClose(worker, [listing, environment, collecting, record, connection])
+  const ended = runThenClose(worker, [marks.keep(), listing, environment, collecting, record, connection])
   ended.catch(() => undefined)
   const stop = async (): Promise<void> => {
     watching?.stopping()
@@ -229,7 +233,7 @@ async function connect({ address, tls, apiKey, metadata }: TemporalSettings): Pr
   } catch (error) {
     throw new UnreachableError(
       temporalRefusal(address, messageOf(error)) ??
-        `Temporal does not answer at ${address} (${reasonOf(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
+        `Temporal does not answer at ${address} (${reasonOf(error)}): set TEMPORAL_ADDRESS, or start a server and a worker here with \`quorate up --inventory FILE\`.`,
       { cause: error },
     )
   }

@@ -139,6 +139,7 @@ function workerOf(taskQueue: string): Promise<Worker> {
         heartbeatTimeoutMs: 5000,
         channels: () => Promise.resolve({}),
         ui: { base: '', namespace: 'default', taskQueue: 'quorate' },
+        marks: { serve: async () => ({}), whyNotAlone: async () => undefined },
         recovery: async () => undefined,
         say: () => undefined,
         remindAfterMs: 900_000,
@@ -332,7 +333,7 @@ describe('the process', () => {
     const { said, ended } = run({ TEMPORAL_ADDRESS: `127.0.0.1:${nobody}` })
     expect(await ended).toBe(4)
     expect(said()).toBe(
-      `Temporal does not answer at 127.0.0.1:${nobody} (Connection refused): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.\n`,
+      `Temporal does not answer at 127.0.0.1:${nobody} (Connection refused): set TEMPORAL_ADDRESS, or start a server and a worker here with \`quorate up --inventory FILE\`.\n`,
     )
   })
 

@@ -128,7 +128,7 @@ function verdictLines({ verdict, lockedBy }: Plan, { columns, colour }: LineOpti
     lockedBy === undefined
       ? []
       : wrapped(
-          `${lockLabel(lockedBy)} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${new Date(lockedBy.sinceMs).toISOString()}.`,
+          `${lockLabel(lockedBy)} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${new Date(lockedBy.sinceMs).toISOString()}. ${lockedBy.elsewhere ?? ''}`,
           columns,
         ).map((line) => styled(line, 'yellow', colour))
   if (verdict.kind === 'ready')

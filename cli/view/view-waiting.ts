@@ -31,7 +31,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
       : [
           '',
           ...wrapped(
-            `Waiting for the lock of ${lockLabel(queuedBehind)}. ${queuedBehind.run} of ${queuedBehind.by} has held it for ${lasted(queuedBehind.sinceMs)}.`,
+            `Waiting for the lock of ${lockLabel(queuedBehind)}. ${queuedBehind.run} of ${queuedBehind.by} has held it for ${lasted(queuedBehind.sinceMs)}.${queuedBehind.elsewhere === undefined ? '' : ' It belongs to another Quorate.'}`,
             options.columns,
           ),
         ]),

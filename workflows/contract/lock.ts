@@ -17,6 +17,22 @@ export interface LockHolder extends LockMemo {
   readonly place?: number
   /** True if that run is still running. If not, its lock will be released soon. */
   readonly running: boolean
+  /** Set if the run belongs to another Temporal server: sentences about its mark on the hosts. */
+  readonly elsewhere?: string
+}
+
+/** Input of the activity `quorate.marks`. `await` waits until no other Quorate has a mark. */
+export type MarksRequest = { readonly clusters: readonly string[] } & (
+  | { readonly op: 'look' }
+  | { readonly op: 'await' }
+  | { readonly op: 'put' | 'remove'; readonly memo: LockMemo }
+)
+
+export interface MarksFound {
+  /** The run of another Quorate. */
+  readonly holder?: LockHolder
+  /** Why nobody can tell whether there is one. */
+  readonly unknown?: string
 }
 
 /** Input of the activity `quorate.hostLocks`. */

@@ -286,6 +286,8 @@ export interface LoadedRun {
   readonly inTurns?: true
   /** True if loops are limited and paced, and a large state is packed. Missing in older runs. */
   readonly longLoops?: true
+  /** True if the run marks the hosts of the clusters that it locks. Missing in runs that are older than `quorate.marks`. */
+  readonly marks?: true
   /** The time that workers allow a workflow task. Missing in older runs. */
   readonly taskTimeoutMs?: number
   /** True if the program may recover a cluster. Missing in runs that are older than `quorate.recovery`. */

@@ -31,6 +31,7 @@ import { makePlan } from './planner.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import { readHostLocks } from '../run/host-lock.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
+import { markingOf, readMarks } from '../run/marks.ts'
 import { pacer } from '../run/pace.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { takeOptions } from '../run/run-options.ts'
@@ -88,11 +89,15 @@ async function planned(
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
-  const [sight, holder, durations] = await Promise.all([
+  const marking = markingOf(loaded, cluster)
+  const [sight, own, durations, marks] = await Promise.all([
     cluster === undefined ? undefined : clusterStatusIn(cluster),
     holderOf(loaded, cluster, key),
     activities['quorate.durations']({ runbook }),
+    marking && readMarks(marking),
   ])
+  const holder = own ?? marks?.holder ?? null
+  const warnings = [...(loaded.warnings ?? []), ...(marks?.unknown === undefined ? [] : [marks.unknown])]
   const identity = {
     id,
     key,
@@ -136,7 +141,7 @@ async function planned(
     ...made,
     ...(refusal && { verdict: { kind: 'refused', ...refusal } }),
     ...(lock && { lock }),
-    ...(loaded.warnings && { warnings: loaded.warnings }),
+    ...(warnings.length > 0 && { warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
     ...(cluster !== undefined && { cluster }),
     ...(holder === null ? {} : { lockedBy: holder }),

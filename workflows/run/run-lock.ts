@@ -1,10 +1,11 @@
 import { CancelledFailure } from '@temporalio/common'
 import { type LockAddress, lockLabel, type RunLock } from '../../dsl/program/lock.ts'
-import type { LockHolder, LockMemo } from '../contract/lock.ts'
+import type { LockMemo } from '../contract/lock.ts'
 import { failure } from './end-failure.ts'
 import { acquireHosts, takeOverHosts } from './host-lock.ts'
 import { interruptible } from './interruptible.ts'
-import { acquireLock, type Lock, takeOverLock, TakenError, untilFree } from './lock.ts'
+import { acquireLock, type Lock, releaseAll, takeOverLock, TakenError, untilFree } from './lock.ts'
+import { type Marking, putMarks, removeMarks, untilUnmarked } from './marks.ts'
 import { memoOf } from './run-memo.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import type { RunSession } from './run-session.ts'
@@ -15,16 +16,28 @@ export interface LockRequest {
   readonly by: string
   /** The run has continued as new, and its former execution held the lock. */
   readonly continued: boolean
+  /** Missing if the run marks no hosts. */
+  readonly marking: Marking | undefined
 }
 
+/** Gives up the locks of a run. */
+export type Release = () => Promise<void>
+
 /** Takes the locks of a run. If another run holds one, this run waits for it or ends, as its memo says. */
-export async function holdLock({ session, lock, by, continued }: LockRequest): Promise<readonly Lock[]> {
+export async function holdLock({ session, lock, by, continued, marking }: LockRequest): Promise<Release> {
   const { id, key, runbook } = session.identity
   const memo: LockMemo = { run: id, key, runbook, by, sinceMs: session.startedMs }
   const { acquire, takeOver } = lockingOf(lock, memo)
-  if (!continued) return firstLock(session, acquire)
+  const releasing =
+    (locks: readonly Lock[]): Release =>
+    async () => {
+      if (marking) await removeMarks(marking, memo)
+      await releaseAll(locks)
+    }
+  if (!continued)
+    return releasing(await firstLock(session, marking ? withMarks(acquire, marking, memo) : acquire, marking))
   try {
-    return await takeOver()
+    return releasing(await takeOver())
   } catch (error) {
     throw error instanceof TakenError
       ? locked(error, 'This run has lost its lock. It stopped between two steps.')
@@ -48,7 +61,22 @@ function lockingOf(lock: LockRequest['lock'], memo: LockMemo): Record<'acquire' 
   }
 }
 
-async function firstLock(session: RunSession, acquire: Locking): Promise<readonly Lock[]> {
+/** The run holds no lock while it waits for another Quorate. */
+const withMarks =
+  (acquire: Locking, marking: Marking, memo: LockMemo): Locking =>
+  async () => {
+    const locks = await acquire()
+    const { holder } = await putMarks(marking, memo)
+    if (holder === undefined) return locks
+    await releaseAll(locks)
+    throw new TakenError(holder)
+  }
+
+async function firstLock(
+  session: RunSession,
+  acquire: Locking,
+  marking: Marking | undefined,
+): Promise<readonly Lock[]> {
   for (;;) {
     if (session.cancelRequested) {
       throw new CancelledFailure('Cancelled while it waited for the lock. Nothing was touched.')
@@ -61,14 +89,15 @@ async function firstLock(session: RunSession, acquire: Locking): Promise<readonl
       if (!(error instanceof TakenError)) throw error
       if (memoOf().wait !== true) throw locked(error, advice)
       session.queued(error.holder)
-      await queue(session, error.holder)
+      const { holder } = error
+      await queue(session, () => (marking && holder.elsewhere ? untilUnmarked(marking) : untilFree(holder)))
     }
   }
 }
 
-async function queue(session: RunSession, holder: LockHolder): Promise<void> {
+async function queue(session: RunSession, wait: () => Promise<void>): Promise<void> {
   try {
-    await interruptible(session, () => untilFree(holder))
+    await interruptible(session, wait)
   } catch (error) {
     if (!(error instanceof RunCancelled)) throw error
   }
@@ -80,5 +109,6 @@ const advice =
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()
   const who = `the run ${holder.run} (${holder.runbook}), started by ${holder.by} at ${since}`
-  return failure('ClusterLocked', `${lockLabel(holder)} is locked by ${who}. ${consequence}`, { holder })
+  const then = holder.elsewhere === undefined ? consequence : `${holder.elsewhere} ${consequence}`
+  return failure('ClusterLocked', `${lockLabel(holder)} is locked by ${who}. ${then}`, { holder })
 }

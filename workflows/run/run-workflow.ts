@@ -26,14 +26,14 @@ import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { keepEvidence } from './keep-evidence.ts'
-import { type Lock, releaseAll } from './lock.ts'
+import { markingOf } from './marks.ts'
 import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { interruptible } from './interruptible.ts'
 import { runPreflight } from './preflight-activity.ts'
-import { holdLock } from './run-lock.ts'
+import { holdLock, type Release } from './run-lock.ts'
 import { overridesSaid } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
 import { besideRecovery } from '../../dsl/inventory/recovery.ts'
@@ -106,13 +106,13 @@ async function run(
     openChatRefusals(session)
   }
   if (refusal !== undefined) throw ending(session, refusedAtStart(refusal))
-  const locks = await locksOf(session, carried, before !== undefined)
-  if (before === undefined) await asPlanned(session, locks)
+  const release = await locksOf(session, carried, before !== undefined)
+  if (before === undefined) await asPlanned(session, release)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
   const end = await interpreted({ session, carried, input, monitor, override })
   const measured = monitor && (await monitor.end())
   if (measured) session.measured(withSteps(measured, session.allSteps()))
-  await releaseAll(locks)
+  await release()
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
@@ -183,17 +183,18 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   )
 }
 
-async function locksOf(session: RunSession, carried: Carried, continued: boolean): Promise<readonly Lock[]> {
+async function locksOf(session: RunSession, carried: Carried, continued: boolean): Promise<Release> {
   const { cluster, loaded } = carried
   const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
-  return lock === undefined ? [] : holdLock({ session, lock, by: loaded.by, continued })
+  if (lock === undefined) return async () => undefined
+  return holdLock({ session, lock, by: loaded.by, continued, marking: markingOf(loaded, cluster) })
 }
 
-async function asPlanned(session: RunSession, locks: readonly Lock[]): Promise<void> {
+async function asPlanned(session: RunSession, release: Release): Promise<void> {
   try {
     await requireSameCluster(session.identity)
   } catch (error) {
-    await releaseAll(locks)
+    await release()
     throw error
   }
 }

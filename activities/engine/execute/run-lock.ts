@@ -16,12 +16,24 @@ export interface HeldLocks {
   readonly whyUnlocked?: (lock: LockAddress, signal: AbortSignal) => Promise<string | undefined>
   /** Returns the hosts that the run has locked, or undefined if it has no such lock. */
   readonly lockedHosts?: (signal: AbortSignal) => Promise<RunLock | undefined>
+  /** Returns the reason why a run of another Temporal server is in the way, or may be. */
+  readonly whyNotAlone?: (change: MarkedChange) => Promise<string | undefined>
+}
+
+/** A change that a run is about to make to a cluster. */
+export interface MarkedChange {
+  readonly cluster: string
+  /** The key of the run. */
+  readonly key: string
+  /** It disrupts or destroys. */
+  readonly harms: boolean
+  readonly quorum: 'kept' | 'lost'
 }
 
 interface LockedAction {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly prepared: PreparedAction
-  readonly request: Pick<ActionRequest, 'run' | 'with'>
+  readonly request: Pick<ActionRequest, 'run' | 'with' | 'quorum'>
   readonly inventory: HostOwners
 }
 
@@ -50,6 +62,12 @@ export async function requireLocks(
       : requireCovered(locked, lock.kind === 'name' ? { name: lock.label } : await hostsOf(held, signal))
   for (const address of needed) {
     const why = await held.whyUnlocked?.(address, signal)
+    if (why !== undefined) throw refusal(why)
+  }
+  const { run, quorum = 'kept' } = locked.request
+  const clusters = needed.flatMap((address) => ('cluster' in address ? [address.cluster] : []))
+  for (const cluster of run.cluster === undefined ? clusters : [run.cluster]) {
+    const why = await held.whyNotAlone?.({ cluster, key: run.key, harms: harms(locked.action), quorum })
     if (why !== undefined) throw refusal(why)
   }
 }

@@ -1,0 +1,40 @@
+#!/bin/sh
+# Puts, lists and removes the marks by which Quorates with different Temporal servers see each other's runs.
+#
+# A mark is the file DIR/SUBJECT.KEY, and its age is measured with this host's clock. The file DIR/SUBJECT.KEY.lost says
+# that another run has gone past it. A mark that cannot be written is no error: a full disk must not stop a recovery.
+#
+# Arguments: DIR SUBJECT MODE KEY TEXT OTHER…
+#   MODE    `look` only lists; `put` writes or renews the mark first; `remove` only removes it
+#   TEXT    one line about the run
+#   OTHER   for `put`: the keys of expired marks that the run goes past
+# Output: a line `KEY AGE TEXT` for each mark, with the age in seconds. KEY may end with `.lost`.
+
+dir=$1 subject=$2 mode=$3 own=$1/$2.$4 text=$5
+shift 5
+case $mode in
+remove)
+  rm -f "$own" "$own.lost" || exit 1
+  rmdir "$dir" 2>/dev/null
+  exit 0
+  ;;
+put)
+  umask 022
+  {
+    mkdir -p "$dir"
+    if [ -s "$own" ]; then touch "$own"; else printf '%s\n' "$text" >"$own"; fi
+    for other; do
+      mv "$dir/$subject.$other" "$dir/$subject.$other.lost" && printf '%s\n' "$text" >"$dir/$subject.$other.lost"
+    done
+    [ $# -eq 0 ] || find "$dir" -type f -mtime +30 -exec rm -f {} +
+  } 2>/dev/null
+  ;;
+esac
+[ -d "$dir" ] || exit 0
+cd "$dir" 2>/dev/null || { [ ! -d "$dir" ]; exit; }
+for file in "$subject".*; do
+  [ -f "$file" ] || continue
+  # `date -r FILE` is in GNU coreutils, busybox, FreeBSD and macOS. It fails if the mark was just removed.
+  at=$(date -r "$file" +%s 2>/dev/null) || { [ ! -f "$file" ] && continue; exit 1; }
+  printf '%s %s %s\n' "${file#*.}" "$(($(date +%s) - at))" "$(head -c 2048 "$file" 2>/dev/null | tr -d '\n')"
+done
