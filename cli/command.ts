@@ -29,6 +29,21 @@ export interface Invocation {
   readonly flags: Flags
   readonly terminal: Terminal
   readonly environment: NodeJS.ProcessEnv
+  /** Set with `--local`. `environment` then has the settings of that place. */
+  readonly local?: Local
+}
+
+/** An inventory, and the directory with its own Temporal database and record. Both paths are absolute. */
+export interface LocalPlace {
+  readonly inventory: string
+  readonly directory: string
+}
+
+export interface Local extends LocalPlace {
+  /** What the command does with runs. It decides whether an interrupted run goes on. */
+  readonly purpose: 'lists' | 'shows' | 'starts' | 'continues' | 'keeps'
+  /** Aborts on Ctrl-C, or when the command whose servers this one uses has ended. The reason is the exit code. */
+  readonly leave: AbortController
 }
 
 export interface Flags {

@@ -1,39 +1,36 @@
 import { existsSync } from 'node:fs'
-import { hostname, userInfo } from 'node:os'
 import type { TemporalConnection } from '../client/connection.ts'
 import type { DecideOptions } from '../client/decide.ts'
-import { pageUrl } from '../dsl/util/address.ts'
 import { personOf } from '../dsl/policy/person.ts'
 import { type Invocation, UsageError } from './command.ts'
-import { joinedUp, type Up } from './home.ts'
+import { connectTo, loginName } from './connect-to.ts'
+import { joinedUp } from './home.ts'
 import { setting } from './setting.ts'
+import type { LocalAsked, LocalStack } from './stack-local.ts'
 
-/** Connects to Temporal for one command. Uses the settings, else the server of a running `quorate up`. */
+/**
+ * Connects to Temporal for one command. Uses the settings, else the server of a running `quorate up`. With `--local` it
+ * starts or joins the servers of that inventory.
+ */
 export async function withConnection<Answer>(
-  { environment }: Pick<Invocation, 'environment'>,
-  use: (connection: TemporalConnection) => Promise<Answer>,
+  invocation: Pick<Invocation, 'environment'> | Invocation,
+  use: (connection: TemporalConnection, stack?: LocalStack) => Promise<Answer>,
+  asked: LocalAsked = {},
 ): Promise<Answer> {
-  const up = joinedUp(environment)
-  // The Temporal client takes long to load, so it is loaded only for commands that need it.
-  const { openConnection } = await import('../client/connection.ts')
-  const connection = await openConnection({
-    environment,
-    identity: loginName(environment),
-    ...uiOf(environment, up),
-    ...(up !== undefined && { fallbackAddress: up.address, fallbackNamespace: up.namespace }),
-  })
+  const { environment } = invocation
+  if ('local' in invocation) {
+    const { withLocalStack } = await import('./stack-local.ts')
+    return withLocalStack(
+      { ...asked, environment, terminal: invocation.terminal, local: invocation.local },
+      use,
+    )
+  }
+  const connection = await connectTo(environment, joinedUp(environment))
   try {
     return await use(connection)
   } finally {
     await connection.close()
   }
-}
-
-/** Returns `$QUORATE_TEMPORAL_UI`, else the UI of the running `quorate up`. */
-function uiOf(environment: NodeJS.ProcessEnv, up: Up | undefined): { readonly uiUrl?: string } {
-  const own = setting(environment, 'QUORATE_TEMPORAL_UI')
-  if (own !== undefined) return { uiUrl: pageUrl(own.trim()) }
-  return up === undefined ? {} : { uiUrl: up.uiUrl }
 }
 
 /** Returns the person for the record: `$QUORATE_BY`, else `USER@MACHINE`. */
@@ -53,7 +50,3 @@ export async function signing(environment: NodeJS.ProcessEnv): Promise<Pick<Deci
 /** Returns the name of the key in the policy: `$QUORATE_SIGNER`, else the name of the person. */
 export const signerName = (environment: NodeJS.ProcessEnv): string =>
   setting(environment, 'QUORATE_SIGNER') ?? personOf(whoAsks(environment)).replaceAll(/[^A-Za-z0-9._-]/g, '-')
-
-/** Returns the login name, also under `sudo`. */
-const loginName = ({ SUDO_USER: sudo }: NodeJS.ProcessEnv): string =>
-  `${sudo ?? userInfo().username}@${hostname()}`

@@ -2,13 +2,24 @@ import { type ExitCode, exitCodes } from './exit-codes.ts'
 import { setting } from './setting.ts'
 import { plainLine } from './view/terminal.ts'
 
+/** Ends a command with a message and this exit code. */
+export class CommandEnded extends Error {
+  override readonly name = 'CommandEnded'
+  readonly code: ExitCode
+
+  constructor(message: string, code: ExitCode) {
+    super(message)
+    this.code = code
+  }
+}
+
 /** Returns the message for a person and the exit code. The stack trace appears only with QUORATE_DEBUG. */
 export function explain(
   error: unknown,
   environment: NodeJS.ProcessEnv,
 ): { readonly text: string; readonly code: ExitCode } {
   if (!(error instanceof Error)) return { text: String(error), code: exitCodes.failed }
-  const code = codes[error.name]
+  const code = error instanceof CommandEnded ? error.code : codes[error.name]
   if (code !== undefined) return { text: error.message, code }
   if (error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError)
     return bug(error, environment)

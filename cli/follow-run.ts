@@ -45,7 +45,7 @@ export async function afterStart(
 export async function watchToEnd(
   connection: TemporalConnection,
   id: string,
-  { terminal, flags, environment }: Invocation,
+  { terminal, flags, environment, local }: Invocation,
 ): Promise<ExitCode> {
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
@@ -57,7 +57,7 @@ export async function watchToEnd(
       terminal,
       json,
       untilWaiting: json || !terminal.live,
-      signal: interrupt.signal,
+      signal: AbortSignal.any([interrupt.signal, ...(local ? [local.leave.signal] : [])]),
       controls: {
         decide: (name, argument) =>
           decide(connection, id, name, { ...argument, by: whoAsks(environment), door: 'cli' }, signed),
@@ -66,8 +66,10 @@ export async function watchToEnd(
       },
     })
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))
-    if (interrupt.signal.aborted) return leave(last, id, terminal.err)
-    if (last === undefined) return exitCodes.unreachable
+    const left: unknown = local?.leave.signal.reason
+    if (interrupt.signal.aborted || left === exitCodes.interrupted)
+      return local ? exitCodes.interrupted : leave(last, id, terminal.err)
+    if (last === undefined || (last.open && left !== undefined)) return exitCodes.unreachable
     const code = codeOf(last)
     if (code === exitCodes.locked) terminal.err('Use --wait to wait for the lock.')
     return code

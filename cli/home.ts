@@ -18,10 +18,14 @@ export function homeDirectory(environment: NodeJS.ProcessEnv = process.env): str
   return xdg !== undefined && isAbsolute(xdg) ? join(xdg, 'quorate') : join(homedir(), '.quorate')
 }
 
-/** A running `quorate up` or `demo --keep`. It writes this to a file, so that other commands need no settings. */
+/**
+ * A running `quorate up`, `demo --keep` or command with `--local`. It writes this to a file, so that other commands need
+ * no settings.
+ */
 export interface Up {
   readonly pid: number
-  readonly command: 'up' | 'demo'
+  /** `local` has a real inventory and no lab. */
+  readonly command: 'up' | 'demo' | 'local'
   /** ISO time in UTC. */
   readonly since: string
   readonly address: string
@@ -30,7 +34,8 @@ export interface Up {
   readonly inventory: string
   /** The state directory of its worker. */
   readonly state: string
-  readonly etcd: string
+  /** The version of etcd in its lab. */
+  readonly etcd?: string
   /** The QUORATE_RUNBOOKS of its worker. */
   readonly runbooks?: string
   /** The QUORATE_ACTIONS of its worker. */
@@ -41,7 +46,7 @@ export interface Up {
   /** All clusters except that of `next`. */
   readonly others?: readonly string[]
   /** A move of a member that the person can try. */
-  readonly next: { readonly cluster: string; readonly member: string; readonly to: string }
+  readonly next?: { readonly cluster: string; readonly member: string; readonly to: string }
 }
 
 /** The Matrix server of `quorate up --chat`. */
@@ -100,10 +105,8 @@ const upFile = (home: string): string => join(home, 'up.json')
 
 function isUp(value: unknown): value is Up {
   if (typeof value !== 'object' || value === null) return false
-  const texts = ['command', 'since', 'address', 'namespace', 'uiUrl', 'inventory', 'state', 'etcd']
+  const texts = ['command', 'since', 'address', 'namespace', 'uiUrl', 'inventory', 'state']
   return (
-    'next' in value &&
-    typeof value.next === 'object' &&
     'pid' in value &&
     typeof value.pid === 'number' &&
     texts.every((key) => typeof Reflect.get(value, key) === 'string')

@@ -18,3 +18,13 @@ export function onInterrupt(): Interrupt {
     release: () => signals.forEach((signal) => process.off(signal, abort)),
   }
 }
+
+/** Rejects when the signal aborts. The work itself continues and ends with this process. */
+export function interruptible<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const interrupted = (): void => reject(new Error('Interrupted.'))
+    if (signal.aborted) interrupted()
+    signal.addEventListener('abort', interrupted, { once: true })
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', interrupted))
+  })
+}

@@ -7,16 +7,17 @@ import { onlyServer } from './worker-process.ts'
 const keptSeconds = 30 * 24 * 3600
 
 /**
- * Prepares a Temporal server that keeps the runs of earlier starts. Their lab is gone, so it ends those that are open,
- * and removes the schedules. The dev server would forget a run after one day.
+ * Prepares a Temporal server that keeps the runs of earlier starts. The dev server would forget a run after one day. To
+ * keep only `ended` runs, because their lab is gone, it ends those that are open and removes the schedules.
  */
-export async function prepareKeptRuns(address: string): Promise<void> {
+export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): Promise<void> {
   const connection = await openConnection({ environment: onlyServer({}, address) })
   const { client, namespace } = connection
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- protobufjs takes a number for a 64-bit field
     const config = { workflowExecutionRetentionTtl: { seconds: keptSeconds as never } }
     await client.workflowService.updateNamespace({ namespace, config })
+    if (runs === 'all') return
     for await (const { scheduleId } of client.schedule.list())
       await client.schedule
         .getHandle(scheduleId)

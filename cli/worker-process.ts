@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -21,18 +21,22 @@ export interface WorkerOptions {
 
 /** A worker in its own process. It is restarted when it ends by itself, so that people can try to kill it. */
 export interface WorkerProcess {
-  /** Gives running actions some seconds to finish. May be repeated. */
-  stop(): Promise<void>
+  /**
+   * Gives running actions some seconds to finish. With `impatience` the worker takes the time that it needs, such as for a
+   * member that is down, until that signal aborts. May be repeated.
+   */
+  readonly stop: (impatience?: AbortSignal) => Promise<void>
 }
 
 /** Starts a worker and returns once it polls for runs. If that fails, ends it and throws with the end of its log. */
 export async function startWorkerProcess(options: WorkerOptions): Promise<WorkerProcess> {
   let stopping = false
   let ended: string | undefined
+  let child: ChildProcess | undefined
   const start = (): void => {
     if (stopping) return
     ended = undefined
-    launch(options, (how) => {
+    child = launch(options, (how) => {
       ended = how
       if (stopping || !ready) return
       options.say(`The worker ended (${how}). Restarting it.`)
@@ -40,9 +44,14 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
     })
   }
   let ready = false
-  const stop = async (): Promise<void> => {
+  const stop = async (impatience?: AbortSignal): Promise<void> => {
     stopping = true
-    await endMarked(options.mark, GRACE_MS)
+    if (impatience === undefined) return endMarked(options.mark, GRACE_MS)
+    // Only the worker gets the signal, because it needs the programs that it has started.
+    child?.kill('SIGTERM')
+    const runs = (): boolean => ended === undefined && !impatience.aborted
+    while (runs()) await sleep(20)
+    await endMarked(options.mark)
   }
   try {
     options.signal.throwIfAborted()
@@ -75,7 +84,7 @@ const READY_WITHIN_MS = 60_000
 
 const logFile = ({ directory }: WorkerOptions): string => join(directory, 'worker.log')
 
-function launch(options: WorkerOptions, onEnd: (how: string) => void): void {
+function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProcess {
   const { directory, address, inventory, mark, environment } = options
   mkdirSync(directory, { recursive: true })
   const log = openSync(logFile(options), 'a')
@@ -98,6 +107,7 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): void {
     callOff()
     onEnd(`with ${code ?? signal}`)
   })
+  return child
 }
 
 async function untilReady(options: WorkerOptions, ended: () => string | undefined): Promise<void> {

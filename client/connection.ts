@@ -171,7 +171,7 @@ function lazyConnection(options: ConnectionOptions, proxy: string | undefined): 
 function unreachable(address: string, error: unknown): Unreachable {
   return new Unreachable(
     temporalRefusal(address, messageOf(error)) ??
-      `Temporal does not answer at ${address} (${whyUnreachable(error)}): start everything here with \`quorate up\`, or set TEMPORAL_ADDRESS.`,
+      `Temporal does not answer at ${address} (${whyUnreachable(error)}). Set TEMPORAL_ADDRESS. To work on your hosts without a server, add --local to \`quorate run\`, or start \`quorate up --inventory FILE\`. \`quorate up\` alone starts a lab.`,
     { cause: error },
   )
 }

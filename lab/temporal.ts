@@ -14,6 +14,8 @@ export interface TemporalOptions {
   readonly databaseFile?: string
   /** Search attributes of the type Keyword. With these, the server uses its cache and notices further ones later. */
   readonly searchAttributes?: readonly string[]
+  /** Variables beside those of this process. */
+  readonly environment?: Readonly<Record<string, string>>
   /** The port of the UI, which the caller has reserved. */
   readonly uiPort?: number
   /** How long the server may take to answer. The default is 60 s. */
@@ -64,7 +66,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
       ...(searchAttributes?.map((name) => `--search-attribute=${name}=Keyword`) ?? []),
       ...(searchAttributes ? [`--dynamic-config-value=${CACHED_ATTRIBUTES}`] : []),
     ],
-    environment: { GOMAXPROCS: halfOfCores() },
+    environment: { GOMAXPROCS: halfOfCores(), ...options.environment },
     logFile,
     // The port is checked first, because the client takes seconds to notice that nothing listens.
     answers: async () => (await isListening(port)) && hasNamespace(address),

@@ -15,6 +15,7 @@ import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
 import { lint } from './lint.ts'
+import { orLocal } from './local.ts'
 import { newCommand } from './new.ts'
 import { plan } from './plan.ts'
 import { run } from './run.ts'
@@ -32,7 +33,7 @@ import { worker } from './worker.ts'
 export const commands: readonly Command[] = [
   demo,
   up,
-  down,
+  orLocal('lists', down),
   worker,
   doctor,
   newCommand,
@@ -40,21 +41,21 @@ export const commands: readonly Command[] = [
   test,
   runbooks,
   actions,
-  plan,
-  run,
+  orLocal('starts', plan),
+  orLocal('starts', run),
   link,
-  runs,
-  show,
-  watch,
+  orLocal('lists', runs),
+  orLocal('shows', show),
+  orLocal('continues', watch),
   fleet,
   schedule,
   schedules,
   unschedule,
-  ...decisions,
+  ...decisions.map((command) => orLocal('continues', command)),
   key,
   ...chatopsCommands,
-  ...auditCommands,
-  cancel,
+  ...auditCommands.map((command) => orLocal('lists', command)),
+  orLocal('continues', cancel),
   inventoryDiscover,
   inventoryCheck,
   ...labHosts,

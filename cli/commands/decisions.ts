@@ -3,7 +3,7 @@ import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 import { type Command, type FlagSpec, type Invocation, UsageError } from '../command.ts'
 import { signing, whoAsks, withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { runHelp } from '../follow-run.ts'
+import { runHelp, watchToEnd } from '../follow-run.ts'
 import { shortId } from '../view/short-id.ts'
 
 const comment: FlagSpec = { type: 'string', short: 'm', value: 'TEXT', help: 'the reason, for the record' }
@@ -21,7 +21,9 @@ const details = `${runHelp}
 The decision answers the current question of the run, and is refused if the run asks something else by then. It is
 recorded under $QUORATE_BY, else USER@MACHINE. \`quorate show\` lists all decisions.
 
-QUORATE_KEY=FILE signs it, which some policies require (see \`quorate key\`).`
+QUORATE_KEY=FILE signs it, which some policies require (see \`quorate key\`).
+
+If the command has to start the servers of a local run, it follows the run as \`quorate watch\` does, with its exit code.`
 
 const answer = { comment, reason, step, ask }
 
@@ -47,7 +49,7 @@ export const cancel: Command = {
   flags: {},
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
-    withConnection(invocation, async (connection) => {
+    withConnection(invocation, async (connection, stack) => {
       const { findRun } = await import('../../client/run.ts')
       const { cancelRun } = await import('../../client/decide.ts')
       const id = await findRun(connection, invocation.positionals[0])
@@ -58,7 +60,7 @@ export const cancel: Command = {
           ? JSON.stringify({ id, message })
           : `${message} quorate watch ${shortId(id)}`,
       )
-      return exitCodes.done
+      return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
     }),
 }
 
@@ -71,7 +73,7 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
     flags,
     positionals: { min: 0, max: 1 },
     run: (invocation) =>
-      withConnection(invocation, async (connection) => {
+      withConnection(invocation, async (connection, stack) => {
         const { positionals, terminal, environment } = invocation
         const { describeRun, findRun } = await import('../../client/run.ts')
         const { boundTo, decide } = await import('../../client/decide.ts')
@@ -85,7 +87,7 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
         }
         const accepted = await decide(connection, id, name, argument, await signing(environment))
         terminal.out(invocation.flags.on('json') ? JSON.stringify({ id, ...accepted }) : accepted.message)
-        return exitCodes.done
+        return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
       }),
   }
 }

@@ -3,9 +3,10 @@ import type { Plan } from '../../workflows/contract/plan.ts'
 import type { Command, Invocation } from '../command.ts'
 import { whoAsks, withConnection } from '../connection.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
+import { interruptible } from '../interrupt.ts'
 import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
-import { inputFlags, readInputs } from '../files/read-inputs.ts'
+import { inputFlags, readRunInputs, snapshotFlag } from '../files/read-inputs.ts'
 
 export const plan: Command = {
   name: 'plan',
@@ -20,6 +21,7 @@ cluster's lock.
 \`quorate run --plan FILE\` runs a plan that was written with --out, unless the runbook or the cluster has changed.`,
   flags: {
     ...inputFlags,
+    ...snapshotFlag,
     out: {
       type: 'string',
       short: 'o',
@@ -31,17 +33,18 @@ cluster's lock.
   async run(invocation) {
     const { positionals, flags, environment } = invocation
     const [runbook = ''] = positionals
-    const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
+    const inputs = readRunInputs(invocation)
     await requireValidInputs(runbook, inputs, invocation, true)
     const { cluster } = inputs
-    return withConnection(invocation, async (connection) => {
+    return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
-      const plan = await planRun(connection, {
+      const planning = planRun(connection, {
         runbook,
         inputs,
         by: whoAsks(environment),
         ...(cluster !== undefined && { cluster }),
       })
+      const plan = await (stack ? interruptible(planning, stack.signal) : planning)
       const out = flags.text('out')
       const { planText } = await import('../../client/plan-file.ts')
       if (out !== undefined) writeFileSync(out, `${planText(plan)}\n`)

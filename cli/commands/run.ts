@@ -1,7 +1,9 @@
+import type { TemporalConnection } from '../../client/connection.ts'
+import type { StartRequest } from '../../client/start-run.ts'
 import { overridable, whyNotOverride } from '../../dsl/policy/guards.ts'
-import { type Command, type Flags, UsageError } from '../command.ts'
+import { type Command, type Flags, type Invocation, UsageError } from '../command.ts'
 import { whoAsks, withConnection } from '../connection.ts'
-import { inputFlags } from '../files/read-inputs.ts'
+import { inputFlags, snapshotFlag } from '../files/read-inputs.ts'
 import { readRunRequest } from '../files/what-to-run.ts'
 import { afterStart, keysHelp, startFlags } from '../follow-run.ts'
 
@@ -13,9 +15,14 @@ export const run: Command = {
 With --plan it runs a plan of \`quorate plan --out FILE\`. If the runbook or the cluster has changed since, the run ends
 before it changes anything. Ctrl-C ends the command. The run continues.
 
+With --local the command needs no installation: it starts a Temporal server and a worker on this machine, and ends them
+when it ends. After Ctrl-C or a kill the run stands still, and the same command goes on with it. See
+docs/everything-down.md.
+
 ${keysHelp}`,
   flags: {
     ...inputFlags,
+    ...snapshotFlag,
     wait: { type: 'boolean', help: 'wait while another run holds the lock' },
     ...startFlags,
     probe: {
@@ -33,7 +40,7 @@ ${keysHelp}`,
   },
   positionals: { min: 0, max: 1 },
   async run(invocation) {
-    const { flags, environment } = invocation
+    const { flags, environment, terminal } = invocation
     const { runbook, inputs: given, hash, plan } = await readRunRequest(invocation)
     const cluster = typeof given['cluster'] === 'string' ? given['cluster'] : undefined
     const reason = flags.text('reason')
@@ -41,25 +48,44 @@ ${keysHelp}`,
     const override = flags.texts('override').flatMap((names) => names.split(','))
     const whyNot = whyNotOverride(override, reason ?? '')
     if (whyNot !== undefined) throw new UsageError(`--override: ${whyNot} Nothing was started.`)
-    return withConnection(invocation, async (connection) => {
-      const { startRun } = await import('../../client/start-run.ts')
-      const id = await startRun(connection, {
-        runbook,
-        inputs: given,
-        by: whoAsks(environment),
-        wait: flags.on('wait'),
-        // While a person follows the run, the worker reads the state of the members all the time.
-        ...(flags.on('detach') ? {} : { watch: true }),
-        ...(probe !== undefined && { probe }),
-        override,
-        ...(cluster !== undefined && { cluster }),
-        ...(reason !== undefined && { reason }),
-        ...(hash !== undefined && { hash }),
-        ...(plan !== undefined && { plan }),
-      })
-      return afterStart(connection, id, invocation)
-    })
+    const request: StartRequest = {
+      runbook,
+      inputs: given,
+      by: whoAsks(environment),
+      wait: flags.on('wait'),
+      // While a person follows the run, the worker reads the state of the members all the time.
+      ...(flags.on('detach') ? {} : { watch: true }),
+      ...(probe !== undefined && { probe }),
+      override,
+      ...(cluster !== undefined && { cluster }),
+      ...(reason !== undefined && { reason }),
+      ...(hash !== undefined && { hash }),
+      ...(plan !== undefined && { plan }),
+    }
+    return withConnection(
+      invocation,
+      async (connection, stack) => {
+        if (stack?.same !== undefined)
+          terminal.err(`Going on with ${stack.same}, which the same command began.`)
+        stack?.signal.throwIfAborted()
+        return afterStart(
+          connection,
+          stack?.same ?? (await start(connection, request, invocation)),
+          invocation,
+        )
+      },
+      { run: request, detaches: flags.on('detach') },
+    )
   },
+}
+
+async function start(
+  connection: TemporalConnection,
+  request: StartRequest,
+  { local }: Invocation,
+): Promise<string> {
+  if (local) return (await import('../local-runs.ts')).startNoted(connection, local, request)
+  return (await import('../../client/start-run.ts')).startRun(connection, request)
 }
 
 function probeAsked(flags: Flags): boolean | undefined {

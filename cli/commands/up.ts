@@ -1,13 +1,21 @@
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isAlive, tryLock } from '../../lab/lock.ts'
-import { type Command, type FlagSpec, type Invocation, UsageError } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import {
+  type Command,
+  type FlagSpec,
+  type Invocation,
+  type Local,
+  type LocalPlace,
+  UsageError,
+} from '../command.ts'
+import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { directoriesIn } from '../files/directories-in.ts'
+import { withConnection } from '../connection.ts'
+import { localEnvironment, localPlace } from '../local-place.ts'
 import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
@@ -24,12 +32,16 @@ export const etcdFlag: FlagSpec = {
 
 export const up: Command = {
   name: 'up',
-  usage: '[--etcd 3.5|3.6|3.7] [--clusters N] [--chat]',
+  usage: '[--etcd 3.5|3.6|3.7] [--clusters N] [--chat] | --inventory FILE',
   summary: 'run a lab, Temporal and a worker on this machine, until Ctrl-C',
   details: `Starts three etcd members and a spare host on loopback, a Temporal dev server with its UI, and a worker. Other commands
 find them without settings. Each start begins with a new lab; ended runs and the record stay. All files are in $QUORATE_HOME, else in
-$XDG_STATE_HOME/quorate or ~/.quorate.`,
+$XDG_STATE_HOME/quorate or ~/.quorate.
+
+With --inventory there is no lab: the worker has your hosts, and open runs and schedules go on at the next start. These
+are the servers of \`quorate run --local\`.`,
   flags: {
+    inventory: { type: 'string', value: 'FILE', help: 'work on the hosts of this inventory, without a lab' },
     etcd: etcdFlag,
     chat: {
       type: 'boolean',
@@ -46,6 +58,7 @@ $XDG_STATE_HOME/quorate or ~/.quorate.`,
     const { terminal, environment, flags } = invocation
     const home = homeDirectory(environment)
     const running = readUp(home)
+    const place = placeAsked(invocation, running)
     if (running !== undefined) {
       if (flags.on('json')) terminal.out(JSON.stringify({ ...running, alreadyUp: true }))
       else
@@ -54,6 +67,7 @@ $XDG_STATE_HOME/quorate or ~/.quorate.`,
         )
       return exitCodes.done
     }
+    if (place !== undefined) return keepLocal(place, invocation)
     const minor = etcdMinor(flags.text('etcd'))
     const clusters = clusterCount(flags.text('clusters'))
     if (flags.on('chat') && setting(environment, 'QUORATE_POLICY') !== undefined)
@@ -96,6 +110,31 @@ $XDG_STATE_HOME/quorate or ~/.quorate.`,
   },
 }
 
+/** Returns the place of `--inventory`. Throws `UsageError` if that does not fit the other flags, or what is running. */
+function placeAsked({ flags, environment }: Invocation, running: Up | undefined): LocalPlace | undefined {
+  const file = flags.text('inventory')
+  const place = file === undefined ? undefined : localPlace(file, environment)
+  const ofLab = ['etcd', 'clusters', 'chat'].find((name) => flags.on(name))
+  if (place !== undefined && ofLab !== undefined)
+    throw new UsageError(`--${ofLab} is for a lab, and --inventory starts none.`)
+  // Commands that are meant for a lab must not reach real hosts, nor the reverse.
+  if (running !== undefined && (running.command === 'local' ? running.state : undefined) !== place?.directory)
+    throw new UsageError(
+      `Process ${running.pid} is up with the inventory ${running.inventory}. End it with \`quorate down\`, or set QUORATE_HOME to another directory.`,
+    )
+  return place
+}
+
+/** Keeps the servers of `--local` running, and lets commands without that flag find them. */
+function keepLocal(place: LocalPlace, invocation: Invocation): Promise<ExitCode> {
+  const local: Local = { ...place, purpose: 'keeps', leave: new AbortController() }
+  const environment = localEnvironment(place, invocation.environment)
+  return withConnection({ ...invocation, environment, local }, async (_, stack) => {
+    if (stack) await announceUntil(stack.signal, stack.up, invocation)
+    return exitCodes.done
+  })
+}
+
 /** The settings with which the bot uses a stack. */
 async function settingsOf(
   { temporal, lab, recordUrl }: Stack,
@@ -120,10 +159,11 @@ export const down: Command = {
     const running = readUp(homeDirectory(environment))
     if (running !== undefined) {
       process.kill(running.pid, 'SIGTERM')
-      const deadline = Date.now() + DOWN_WITHIN_MS
+      const withinMs = running.command === 'local' ? REAL_DOWN_WITHIN_MS : DOWN_WITHIN_MS
+      const deadline = Date.now() + withinMs
       while (isAlive(running.pid)) {
         if (Date.now() > deadline)
-          throw new Error(`Process ${running.pid} did not end within ${DOWN_WITHIN_MS / 1000} s.`)
+          throw new Error(`Process ${running.pid} did not end within ${withinMs / 1000} s.`)
         await sleep(50)
       }
     }
@@ -168,28 +208,24 @@ export interface Keeping {
 
 /** Prints the addresses of a stack, writes them for other commands, and waits for Ctrl-C. */
 export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
-  const { terminal, environment, flags } = invocation
   const { loadInventory } = await import('../../worker/inventory.ts')
+  const { announcement } = await import('../stack-servers.ts')
   const inventory = await loadInventory(stack.lab.inventory)
-  const runbooks = absoluteList(environment['QUORATE_RUNBOOKS'])
-  const actions = absoluteList(environment['QUORATE_ACTIONS'])
   const up: Up = {
-    pid: process.pid,
-    command,
-    since: new Date().toISOString(),
-    address: stack.temporal.address,
-    namespace: stack.temporal.namespace,
-    uiUrl: stack.temporal.uiUrl,
-    inventory: stack.lab.inventory,
-    state: stack.directory,
+    ...announcement(command, stack, stack.lab.inventory, invocation.environment),
     etcd: stack.etcdVersion,
-    recordUrl: stack.recordUrl,
     ...(chat !== undefined && { chat }),
-    ...(runbooks !== '' && { runbooks }),
-    ...(actions !== '' && { actions }),
     next: nextMove(inventory, stack.lab.cluster),
     others: Object.keys(inventory.clusters).filter((name) => name !== stack.lab.cluster),
   }
+  await announceUntil(signal, up, invocation)
+}
+
+async function announceUntil(
+  signal: AbortSignal,
+  up: Up,
+  { terminal, environment, flags }: Invocation,
+): Promise<void> {
   const removeFile = announceUp(homeDirectory(environment), up)
   try {
     terminal.out(
@@ -204,11 +240,8 @@ export async function keepUp({ stack, command, chat, invocation, signal }: Keepi
   }
 }
 
-/** Makes the paths in a list absolute, because other commands run elsewhere. */
-const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
-
 /** Returns a member that can move to a free host. */
-function nextMove({ clusters }: Inventory, cluster: string): Up['next'] {
+function nextMove({ clusters }: Inventory, cluster: string): NonNullable<Up['next']> {
   const { members = {}, spares = [] } = clusters[cluster] ?? {}
   return { cluster, member: Object.keys(members)[0] ?? '', to: spares[0] ?? '' }
 }
@@ -219,17 +252,28 @@ function tryNext(
 ): string {
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
-  return `Running: the cluster ${next.cluster} with three etcd ${etcd} members${more}, Temporal and a worker. ${next.to} is a free host.
-
-  Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
+  const places = `  Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
   Runbooks in the browser  ${runPage({ base: uiUrl, namespace }, catalogueId('quorate'))}
   Reports in the browser   ${recordUrl ?? 'quorate audit serve'}
   Inventory                ${inventory}
-  Record                   ${join(state, 'audit', 'record.db')}
+  Record                   ${join(state, 'audit', 'record.db')}`
+  const exported = home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`
+  if (next === undefined)
+    return `Running: Temporal and a worker for your hosts.
+
+${places}
+
+Try this in another terminal, without TEMPORAL_ADDRESS or with --local:
+
+${exported}  quorate inventory check
+  quorate run etcd-inspect --cluster CLUSTER`
+  return `Running: the cluster ${next.cluster} with three etcd ${etcd ?? ''} members${more}, Temporal and a worker. ${next.to} is a free host.
+
+${places}
 ${chat === undefined ? '' : chatLines(chat)}
 Try this in another terminal:
 
-${home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`}  quorate run etcd-migrate-node --cluster ${next.cluster} --input member=${next.member} --input to=${next.to}
+${exported}  quorate run etcd-migrate-node --cluster ${next.cluster} --input member=${next.member} --input to=${next.to}
   quorate runs
   quorate inventory check${chat === undefined ? '' : '\n  quorate chatops talk status\n  quorate chatops talk --as grace'}
 
@@ -254,3 +298,5 @@ ${Object.entries(people)
 
 const MINORS: readonly EtcdMinor[] = ['3.5', '3.6', '3.7']
 const DOWN_WITHIN_MS = 30_000
+/** A worker waits for a real member that is down, by default for five minutes. */
+const REAL_DOWN_WITHIN_MS = 6 * 60_000

@@ -1,4 +1,7 @@
-import { type FlagSpec, UsageError } from '../command.ts'
+import { resolve } from 'node:path'
+import { workersMachine } from '../../dsl/inventory/workers-machine.ts'
+import { type FlagSpec, type Invocation, UsageError } from '../command.ts'
+import { joinedUp } from '../home.ts'
 
 /** The flags for the inputs of a run. */
 export const inputFlags = {
@@ -11,6 +14,26 @@ export const inputFlags = {
     help: 'an input; may be repeated',
   },
 } as const satisfies Readonly<Record<string, FlagSpec>>
+
+export const snapshotFlag = {
+  snapshot: {
+    type: 'string',
+    value: 'FILE',
+    help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath`,
+  },
+} as const satisfies Readonly<Record<string, FlagSpec>>
+
+/** Returns the inputs of `--input`, `--cluster` and `--snapshot`. */
+export function readRunInputs({ flags, local, environment }: Invocation): Readonly<Record<string, string>> {
+  const file = flags.text('snapshot')
+  if (file !== undefined && local === undefined && joinedUp(environment) === undefined)
+    throw new UsageError(
+      `--snapshot needs a worker on this machine: add --local. For a file on the machine of another worker, set the inputs snapshotHost=${workersMachine} and snapshotPath.`,
+    )
+  const snapshot =
+    file === undefined ? [] : [`snapshotHost=${workersMachine}`, `snapshotPath=${resolve(file)}`]
+  return readInputs([...flags.texts('input'), ...snapshot], flags.text('cluster'))
+}
 
 /** Returns `NAME=VALUE` texts and `--cluster` as one object. The values stay texts; the runbook has their types. */
 export function readInputs(

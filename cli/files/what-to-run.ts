@@ -4,7 +4,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { PlanPin } from '../../workflows/contract/run-api.ts'
 import { type Invocation, UsageError } from '../command.ts'
 import { requireValidInputs } from './check-inputs.ts'
-import { readInputs } from './read-inputs.ts'
+import { readRunInputs } from './read-inputs.ts'
 
 interface WhatToRun {
   readonly runbook: string
@@ -18,7 +18,7 @@ export async function readRunRequest(invocation: Invocation): Promise<WhatToRun>
   const { positionals, flags } = invocation
   const [runbook] = positionals
   const file = flags.text('plan')
-  const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
+  const inputs = readRunInputs(invocation)
   if (file === undefined) {
     if (runbook === undefined) throw new UsageError('The runbook is missing. Write its name, or --plan FILE.')
     await requireValidInputs(runbook, inputs, invocation)

@@ -1,0 +1,67 @@
+import { type Command, type Invocation, type Local, type LocalPlace, UsageError } from '../command.ts'
+import { homeDirectory, readUp } from '../home.ts'
+import { flagsFor, localEnvironment, localPlace, localPlaces, notedOpen, placeOfRun } from '../local-place.ts'
+import { setting } from '../setting.ts'
+import { shortId } from '../view/short-id.ts'
+
+const localFlags: Command['flags'] = {
+  local: { type: 'boolean', help: "use this machine's own Temporal server, worker and record" },
+  inventory: {
+    type: 'string',
+    value: 'FILE',
+    help: 'for --local: the inventory (default: QUORATE_INVENTORY, else inventory.yaml)',
+  },
+}
+
+/** Gives a command the flag `--local`. A command that names a local run needs no flag. */
+export const orLocal = (purpose: Local['purpose'], command: Command): Command => ({
+  ...command,
+  flags: { ...localFlags, ...command.flags },
+  async run(invocation) {
+    const { environment } = invocation
+    const place = chosenPlace(invocation, command)
+    if (place === undefined)
+      return command.run(invocation).catch((error: unknown) => {
+        throw withLocalRuns(error, environment)
+      })
+    return command.run({
+      ...invocation,
+      environment: localEnvironment(place, environment),
+      local: { ...place, purpose, leave: new AbortController() },
+    })
+  },
+})
+
+function chosenPlace(
+  { flags, positionals, environment }: Invocation,
+  command: Command,
+): LocalPlace | undefined {
+  const given = flags.text('inventory')
+  if (flags.on('local')) {
+    const up = readUp(homeDirectory(environment))
+    const running = up?.command === 'local' ? up.inventory : undefined
+    return localPlace(
+      given ?? setting(environment, 'QUORATE_INVENTORY') ?? running ?? 'inventory.yaml',
+      environment,
+    )
+  }
+  if (given !== undefined && command.flags['inventory'] === undefined)
+    throw new UsageError('--inventory needs --local, because every other worker has its own inventory.')
+  const [run] = positionals
+  return run !== undefined && /^\[?RUN\b/.test(command.usage) ? placeOfRun(run, environment) : undefined
+}
+
+/** Tells a person who has looked in vain that this machine has runs of its own. */
+function withLocalRuns(error: unknown, environment: NodeJS.ProcessEnv): unknown {
+  if (!(error instanceof Error)) return error
+  const isMissing = /^There is no (open run|run|record) ?\b/.test(error.message)
+  if (error.name !== 'Unreachable' && !isMissing) return error
+  for (const place of localPlaces(environment).slice(0, mostPlaces)) {
+    const open = notedOpen(place).map(({ id }) => shortId(id))
+    const what = open.length === 0 ? 'runs' : `open runs (${open.join(', ')})`
+    error.message += `\nThis machine has ${what} of its own. To reach them, add: ${flagsFor(place)}`
+  }
+  return error
+}
+
+const mostPlaces = 10

@@ -1,0 +1,52 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from '@jest/globals'
+import { quorate } from '../test/support/command.ts'
+import { localEnvironment, localPlace, noteOpen, placeOfRun, preparePlace } from './local-place.ts'
+
+// test/campaign/local.test.ts starts the servers.
+
+const home = mkdtempSync(join(tmpdir(), 'quorate-local-'))
+afterAll(() => rmSync(home, { recursive: true }))
+const [good, bad] = [join(home, 'good.yaml'), join(home, 'bad.yaml')]
+writeFileSync(good, 'inventory: 1\nhosts: {}\n')
+writeFileSync(bad, 'clusters: {}\n')
+const environment = { QUORATE_HOME: home, QUORATE_INVENTORY: good }
+const inspect = ['run', 'etcd-inspect', '--cluster', 'prod']
+
+test.each([
+  [[...inspect, '--inventory', good], /--inventory needs --local/],
+  [[...inspect, '--local', '--inventory', join(home, 'none')], /There is no inventory .* inventory discover/],
+  [[...inspect, '--local', '--inventory', bad], /An inventory needs "inventory"/],
+  [[...inspect, '--local', '--input', 'nothing=1'], /nothing/],
+  [[...inspect, '--local', '--detach'], /--detach would end the local servers.*quorate up --inventory/],
+  [['plan', 'etcd-restore-snapshot', '--snapshot', 'a.db'], /--snapshot needs a worker on this machine/],
+  [['up', '--inventory', good, '--etcd', '3.5'], /--etcd is for a lab/],
+])('bad usage is refused before a server starts (%#)', async (argv, text) => {
+  expect(await quorate(argv, environment)).toEqual({ code: 2, out: expect.stringMatching(text) })
+  expect(readdirSync(home, { recursive: true }).filter((path) => path.includes('temporal-'))).toEqual([])
+})
+
+test("the settings of the company's installation do not apply", () => {
+  const place = localPlace(good, environment)
+  const given = {
+    TEMPORAL_ADDRESS: 'x:1',
+    QUORATE_AUDIT: 'postgres://x',
+    QUORATE_TASK_QUEUE: 'x',
+    QUORATE_BY: 'ada',
+  }
+  expect(Object.entries(localEnvironment(place, given)).filter(([name]) => name in given)).toEqual([
+    ['QUORATE_BY', 'ada'],
+  ])
+})
+
+test('a local run is found by its letters, and a command that misses it says how to reach it', async () => {
+  const place = localPlace(good, environment)
+  preparePlace(place)
+  noteOpen(place, 'etcd-recover-prod-bcdfghjk', 'digest')
+  expect(['bcdfghjk', 'prod'].map((run) => placeOfRun(run, environment))).toEqual([place, undefined])
+  expect((await quorate(['audit', 'list'], environment)).out).toContain(
+    `This machine has open runs (bcdfghjk) of its own. To reach them, add: --local --inventory ${good}`,
+  )
+})

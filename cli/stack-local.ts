@@ -1,0 +1,263 @@
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { TemporalConnection } from '../client/connection.ts'
+import { queryRun } from '../client/query.ts'
+import { describeRun } from '../client/run.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import { isAlive, tryLock } from '../lab/lock.ts'
+import { createBinaryFinder } from '../lab/programs/binaries.ts'
+import { loadInventory } from '../worker/inventory.ts'
+import { type Invocation, type Local, UsageError } from './command.ts'
+import { connectTo } from './connect-to.ts'
+import { CommandEnded } from './errors.ts'
+import { exitCodes } from './exit-codes.ts'
+import { announceUp, readUp, type Up } from './home.ts'
+import { interruptible, onInterrupt } from './interrupt.ts'
+import { flagsFor, noteEnded, notedOpen, preparePlace } from './local-place.ts'
+import { digestOf, isWorking, type OpenRun, readOpenRuns, type RunAsked } from './local-runs.ts'
+import { announcement, type Servers, startServers } from './stack-servers.ts'
+import { waitsForPerson } from './view/follow.ts'
+import { shortId } from './view/short-id.ts'
+
+/**
+ * The servers of `--local`. The first command starts them, and others join it. They end with that command, which waits
+ * until the others have left and no run has a step to take. So nothing runs on a machine where no command runs.
+ */
+
+/** What a command with `--local` is about to do. */
+export interface LocalAsked {
+  readonly run?: RunAsked
+  readonly detaches?: boolean
+}
+
+/** The servers that a command with `--local` uses. */
+export interface LocalStack {
+  readonly up: Up
+  /** They end with this command. */
+  readonly owns: boolean
+  /** The open run that the same command has started. */
+  readonly same: string | undefined
+  /** Aborts on Ctrl-C. */
+  readonly signal: AbortSignal
+}
+
+type Use<Answer> = (connection: TemporalConnection, stack: LocalStack) => Promise<Answer>
+
+interface Session extends LocalAsked, Pick<Invocation, 'environment' | 'terminal'> {
+  readonly local: Local
+  readonly signal: AbortSignal
+}
+
+export async function withLocalStack<Answer>(
+  asked: Omit<Session, 'signal'>,
+  use: Use<Answer>,
+): Promise<Answer> {
+  const { local, terminal } = asked
+  await loadInventory(local.inventory)
+  preparePlace(local)
+  const interrupt = onInterrupt()
+  interrupt.signal.addEventListener('abort', () => local.leave.abort(exitCodes.interrupted))
+  const session = { ...asked, signal: interrupt.signal }
+  try {
+    for (let round = 0; ; round++) {
+      const leave = enter(local)
+      const up = readUp(local.directory)
+      if (up !== undefined) return await joined(session, up, use).finally(leave)
+      leave()
+      const lock = tryLock(join(local.directory, 'running'))
+      if (lock.kind === 'locked') return await owned(session, use).finally(() => lock.release())
+      if (round === 20)
+        terminal.err(
+          `Waiting for process ${lock.holder?.pid ?? '?'}, which starts or ends the local servers. ${ifStale(local)}`,
+        )
+      await sleep(100, undefined, { signal: interrupt.signal })
+    }
+  } catch (error) {
+    throw interrupt.signal.aborted ? new CommandEnded('Interrupted.', exitCodes.interrupted) : error
+  } finally {
+    interrupt.release()
+  }
+}
+
+/** After a reboot another process may have the number of the command that was killed. */
+const ifStale = ({ directory }: Local): string =>
+  `If that process is not Quorate, remove running/ and up.json in ${directory}.`
+
+/** Keeps the servers from ending. Returns a function that ends that. */
+function enter({ directory }: Local): () => void {
+  const file = join(directory, 'guests', String(process.pid))
+  mkdirSync(join(directory, 'guests'), { recursive: true })
+  writeFileSync(file, '')
+  return () => rmSync(file, { force: true })
+}
+
+const hasGuests = ({ directory }: Local): boolean =>
+  readdirSync(join(directory, 'guests')).some((pid) => isAlive(Number(pid)))
+
+async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promise<Answer> {
+  const { local, terminal } = session
+  if (local.purpose === 'keeps')
+    throw new UsageError(
+      `Process ${up.pid} has the servers for ${local.inventory}. Wait for its end, or end it.`,
+    )
+  const connection = await connectTo(session.environment, up).catch((error: Error) => {
+    error.message = `The local Temporal server of process ${up.pid} does not answer. ${ifStale(local)}`
+    throw error
+  })
+  const timer = setInterval(() => isAlive(up.pid) || local.leave.abort(exitCodes.unreachable), 500)
+  try {
+    const same = session.run && sameRun(session, await readOpenRuns(connection, local))
+    const answer = await use(connection, { owns: false, same, up, signal: session.signal })
+    if (local.leave.signal.reason === exitCodes.unreachable)
+      terminal.err(`The command that had the local servers has ended. ${goOn(local)}`)
+    else if (session.signal.aborted) terminal.err(`The run continues in process ${up.pid}.`)
+    return answer
+  } finally {
+    clearInterval(timer)
+    await connection.close()
+  }
+}
+
+async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer> {
+  const { local, environment, terminal, signal } = session
+  const { directory, inventory, purpose } = local
+  if (session.detaches)
+    throw new UsageError(
+      `--detach would end the local servers, and the run with them. Start \`quorate up --inventory FILE\` in another terminal first. Nothing was started.`,
+    )
+  const say = terminal.err
+  const binary = await interruptible(createBinaryFinder({ onProgress: say }).temporal(), signal)
+  say(`Starting Temporal on this machine. Its files are in ${directory}.`)
+  const id = `local-${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`
+  const servers = await startServers({ directory, id, binary, runs: 'all', say })
+  let connection: TemporalConnection | undefined
+  let withdraw = (): void => undefined
+  try {
+    const up = announcement('local', servers, inventory, environment)
+    connection = await connectTo(environment, up)
+    const open = await readOpenRuns(connection, local)
+    forgetUnknown(session, open)
+    const same = sameRun(session, open)
+    const works = needsWorker(session, open.filter(isWorking), same)
+    const announce = (): (() => void) => (withdraw = announceUp(directory, up))
+    if (works) {
+      await servers.startWorker({ inventory, environment, signal })
+      await untilAnswering(connection, open, signal)
+      announce()
+    }
+    const answer = await use(connection, { owns: true, same, up, signal })
+    const hasLeft = answer === exitCodes.interrupted || purpose === 'keeps'
+    if (works && !hasLeft) await untilIdle(session, connection, () => withdraw(), announce)
+    return answer
+  } finally {
+    withdraw()
+    await stop(session, servers, connection)
+  }
+}
+
+/** A worker that has just started replays a run before it answers, which takes longer than commands wait. */
+async function untilAnswering(
+  connection: TemporalConnection,
+  open: readonly OpenRun[],
+  signal: AbortSignal,
+): Promise<void> {
+  const asked = open
+    .filter((run) => !isWorking(run))
+    .map(({ id }) => queryRun(connection, id, 'status', workflowTaskTimeout))
+  await interruptible(Promise.all(asked), signal)
+}
+
+/** The open run that the same command has started. */
+const sameRun = ({ run }: Session, open: readonly OpenRun[]): string | undefined =>
+  run && open.find(({ request }) => request === digestOf(run))?.id
+
+function forgetUnknown({ local, terminal }: Session, open: readonly OpenRun[]): void {
+  const unknown = notedOpen(local).filter(({ id }) => !open.some((run) => run.id === id))
+  const databases = readdirSync(local.directory).filter((name) => name.startsWith('temporal-'))
+  for (const { id } of unknown) {
+    if (databases.length === 1) noteEnded(local, id)
+    else
+      terminal.err(
+        `The run ${id} is not in the database of this version of Temporal. To go on with it, put the version that began it on the PATH (${databases.join(', ')}).`,
+      )
+  }
+}
+
+/** A worker would go on with every interrupted run, so only a command that asks for this starts one then. */
+function needsWorker(
+  { local, terminal }: Session,
+  interrupted: readonly OpenRun[],
+  same: string | undefined,
+): boolean {
+  if (local.purpose === 'lists') return false
+  const others = interrupted.filter(({ id }) => id !== same)
+  const [first] = others
+  if (first === undefined) return true
+  if (local.purpose === 'shows') return false
+  if (local.purpose === 'starts' && same === undefined) {
+    const run = shortId(first.id)
+    throw new CommandEnded(
+      `The run ${first.id} was interrupted. \`quorate watch ${run}\` goes on with it, and \`quorate cancel ${run}\` ends it. Nothing was started.`,
+      exitCodes.locked,
+    )
+  }
+  for (const { id } of others) terminal.err(`The run ${id} was interrupted, and goes on.`)
+  return true
+}
+
+/** Withdraws the announcement before it looks for guests a last time, so that none joins servers that end. */
+async function untilIdle(
+  { local, terminal, signal }: Session,
+  connection: TemporalConnection,
+  withdraw: () => void,
+  announce: () => void,
+): Promise<void> {
+  for (let round = 0; !signal.aborted; round++) {
+    const open = await readOpenRuns(connection, local)
+    const runs = await Promise.all(open.map(({ id }) => describeRun(connection, id)))
+    if (runs.every((run) => !run.open || waitsForPerson(run)) && !hasGuests(local)) {
+      withdraw()
+      if (!hasGuests(local)) return
+      announce()
+    }
+    if (round === 4) terminal.err('The local servers stay for other runs and commands. Ctrl-C ends them.')
+    await sleep(500)
+  }
+}
+
+async function stop(
+  session: Session,
+  servers: Servers,
+  connection: TemporalConnection | undefined,
+): Promise<void> {
+  const { local, terminal } = session
+  const impatient = onInterrupt()
+  const waiting = 'The worker finishes what must not be left half done. Another Ctrl-C ends it at once.'
+  const timer = setTimeout(terminal.err, 4000, waiting)
+  try {
+    const read = async () =>
+      (await (connection && readOpenRuns(connection, local).catch(() => undefined))) ?? []
+    const before = await read()
+    await servers.stopWorker(impatient.signal)
+    clearTimeout(timer)
+    if (local.purpose === 'lists') return
+    const open = await read()
+    for (const { id } of before.filter((run) => !open.some((still) => still.id === run.id)))
+      terminal.err(
+        `The run ${id} has ended meanwhile, so the same command would start another. See: quorate show ${shortId(id)}`,
+      )
+    for (const run of open)
+      terminal.err(
+        `The run ${run.id} ${isWorking(run) ? 'stands still' : 'waits'}. To go on: quorate watch ${shortId(run.id)}`,
+      )
+  } finally {
+    clearTimeout(timer)
+    await connection?.close()
+    await servers.stop()
+    impatient.release()
+  }
+}
+
+const goOn = (local: Local): string => `To go on: quorate watch ${flagsFor(local)}`

@@ -1,0 +1,163 @@
+import { rmSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { openStore } from '../audit/record/open.ts'
+import { serveSite } from '../audit/site/serve.ts'
+import { messageOf } from '../dsl/util/text.ts'
+import { endMarked, markEnvironment } from '../lab/marker.ts'
+import type { TemporalBinary } from '../lab/programs/binaries.ts'
+import { startTemporal, type TemporalServer } from '../lab/temporal.ts'
+import { attributeNames } from '../worker/search-attributes.ts'
+import { directoriesIn } from './files/directories-in.ts'
+import type { Up } from './home.ts'
+import { prepareKeptRuns, reservePagePorts } from './stack-runs.ts'
+import { startWorkerProcess, type WorkerOptions, type WorkerProcess } from './worker-process.ts'
+
+export interface ServersOptions {
+  /** Contains the logs, Temporal's database and the record. Two stacks cannot share it. */
+  readonly directory: string
+  /** Marks their processes. It is the same for each start in this directory. */
+  readonly id: string
+  readonly binary: TemporalBinary
+  /** The runs of earlier starts that stay. */
+  readonly runs: 'none' | 'ended' | 'all'
+  readonly say: (line: string) => void
+}
+
+/** A Temporal dev server, the pages of the record, and a worker once it is asked for, all on this machine. */
+export interface Servers {
+  readonly temporal: TemporalServer
+  readonly directory: string
+  /** The file of the worker's record. */
+  readonly record: string
+  /** The address of the record's pages. */
+  readonly recordUrl: string
+  startWorker(options: Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'>): Promise<void>
+  stopWorker: WorkerProcess['stop']
+  /** Ends all processes and waits until they are gone. May be repeated. */
+  stop(): Promise<void>
+}
+
+/** Starts Temporal and the pages of the record. If that fails, ends everything that it started. */
+export async function startServers({ directory, id, binary, runs, say }: ServersOptions): Promise<Servers> {
+  const marks = { temporal: { lab: `${id}-temporal` }, worker: { lab: id, host: 'worker' } }
+  // The servers of a command that was killed take seconds to end, and two servers must not share a database.
+  await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
+  const pages = await reservePagePorts(directory)
+  const [uiPort = 0, sitePort = 0] = pages.ports
+  const started: { temporal?: TemporalServer; worker?: WorkerProcess; watch?: TemporalWatch; site?: Site } =
+    {}
+  let stopped: Promise<void> | undefined
+  const stop = (): Promise<void> =>
+    (stopped ??= (async () => {
+      // The worker ends first, so that it does not log errors about the others.
+      await Promise.all([started.worker?.stop(), started.watch?.stop(), started.site?.stop()])
+      await started.temporal?.stop()
+      pages.release()
+    })())
+  try {
+    // Another version of the server may not read the database.
+    const database = join(directory, `temporal-${binary.version}`)
+    if (runs === 'none') rmSync(database, { recursive: true, force: true })
+    if (runs !== 'all') rmSync(join(directory, 'worker.log'), { force: true })
+    const temporal = (started.temporal = await startTemporal({
+      binary: binary.path,
+      logFile: join(database, 'temporal.log'),
+      databaseFile: join(database, 'temporal.db'),
+      searchAttributes: attributeNames,
+      environment: markEnvironment(marks.temporal),
+      uiPort,
+    }))
+    if (runs !== 'none') await prepareKeptRuns(temporal.address, runs)
+    const record = join(directory, 'audit', 'record.db')
+    const site = (started.site = await startSite(record, sitePort, temporal))
+    started.watch = watchTemporal(temporal, say)
+    return {
+      temporal,
+      directory,
+      record,
+      recordUrl: site.url,
+      async startWorker({ environment, ...options }) {
+        started.worker = await startWorkerProcess({
+          ...options,
+          directory,
+          address: temporal.address,
+          mark: marks.worker,
+          environment: { QUORATE_AUDIT_URL: site.url, ...environment, QUORATE_TEMPORAL_UI: temporal.uiUrl },
+          say,
+        })
+      },
+      stopWorker: async (impatience) => started.worker?.stop(impatience),
+      stop,
+    }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}
+
+/** Returns what other commands need to join the servers of this process. */
+export function announcement(
+  command: Up['command'],
+  { temporal, directory, recordUrl }: Pick<Servers, 'temporal' | 'directory' | 'recordUrl'>,
+  inventory: string,
+  environment: NodeJS.ProcessEnv,
+): Up {
+  const runbooks = absoluteList(environment['QUORATE_RUNBOOKS'])
+  const actions = absoluteList(environment['QUORATE_ACTIONS'])
+  return {
+    pid: process.pid,
+    command,
+    since: new Date().toISOString(),
+    address: temporal.address,
+    namespace: temporal.namespace,
+    uiUrl: temporal.uiUrl,
+    inventory,
+    state: directory,
+    recordUrl,
+    ...(runbooks !== '' && { runbooks }),
+    ...(actions !== '' && { actions }),
+  }
+}
+
+/** Makes the paths in a list absolute, because other commands run elsewhere. */
+const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
+
+interface Site {
+  readonly url: string
+  stop(): Promise<void>
+}
+
+/** Serves the pages of the record. It creates the record if the worker has not done so yet. */
+async function startSite(
+  record: string,
+  port: number,
+  { uiUrl: base, namespace }: TemporalServer,
+): Promise<Site> {
+  await (await openStore(record)).close()
+  const store = await openStore(record, { readOnly: true })
+  const { url, close } = await serveSite({ store, port, ui: { base, namespace } })
+  return { url, stop: () => close().then(() => store.close()) }
+}
+
+interface TemporalWatch {
+  stop(): Promise<void>
+}
+
+/** Restarts the server when it ends by itself, so that people can try to kill it. */
+function watchTemporal(server: TemporalServer, say: (line: string) => void): TemporalWatch {
+  let restarting: Promise<void> | undefined
+  const timer = setInterval(() => {
+    if (server.pid() !== undefined || restarting !== undefined) return
+    say('Temporal ended. Restarting it.')
+    restarting = server
+      .restart()
+      .catch((error: unknown) => say(messageOf(error)))
+      .finally(() => (restarting = undefined))
+  }, 500)
+  return {
+    async stop() {
+      clearInterval(timer)
+      await restarting
+    },
+  }
+}
