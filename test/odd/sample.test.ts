@@ -2,7 +2,4 @@ import { testOddClusters } from './suite.ts'
 
 /** A handful of the generated clusters. The campaign draws 300. */
 
-testOddClusters(
-  ['mount-point,firewall-drops,chatty-login,move', 'removed-by-hand', 'force-new-cluster-left'].join(' '),
-  1,
-)
+testOddClusters(['mount-point,firewall-drops,chatty-login,move', 'force-new-cluster-left'].join(' '), 1)

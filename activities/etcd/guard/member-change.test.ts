@@ -122,26 +122,30 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     await etcd.stop('a')
   }, 120_000)
 
-  test('a single member accepts a learner; a voter would block it and is refused', async () => {
-    const etcd = await started(1, minor)
-    await expect(
-      act(etcd, 'etcd.member.add', { member: 'b', host: 'b', learner: false }),
-    ).rejects.toMatchObject(failure('refused', /the cluster would be down .* Add it as a learner/))
-    const added = await act(etcd, 'etcd.member.add', { member: 'b', host: 'b' })
-    await seen(etcd).endpoint('a').readThroughQuorum()
-    join(etcd, 'b', added)
-    await act(etcd, 'etcd.member.promote', { member: 'b' })
-    await expect(act(etcd, 'etcd.member.remove', { member: 'b' })).rejects.toMatchObject(
-      failure('refused', /b was not removed from test: 1 of 1 voter alive, .* tolerates no failure/),
-    )
-    expect(await act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).toMatchObject({
-      members: ['a'],
-    })
-    await expect(act(etcd, 'etcd.member.remove', { member: 'a', margin: 0 })).rejects.toMatchObject(
-      failure('refused', /only voter/),
-    )
-    await seen(etcd).endpoint('a').readThroughQuorum()
-  }, 120_000)
+  campaignTest(
+    'a single member accepts a learner; a voter would block it and is refused',
+    async () => {
+      const etcd = await started(1, minor)
+      await expect(
+        act(etcd, 'etcd.member.add', { member: 'b', host: 'b', learner: false }),
+      ).rejects.toMatchObject(failure('refused', /the cluster would be down .* Add it as a learner/))
+      const added = await act(etcd, 'etcd.member.add', { member: 'b', host: 'b' })
+      await seen(etcd).endpoint('a').readThroughQuorum()
+      join(etcd, 'b', added)
+      await act(etcd, 'etcd.member.promote', { member: 'b' })
+      await expect(act(etcd, 'etcd.member.remove', { member: 'b' })).rejects.toMatchObject(
+        failure('refused', /b was not removed from test: 1 of 1 voter alive, .* tolerates no failure/),
+      )
+      expect(await act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).toMatchObject({
+        members: ['a'],
+      })
+      await expect(act(etcd, 'etcd.member.remove', { member: 'a', margin: 0 })).rejects.toMatchObject(
+        failure('refused', /only voter/),
+      )
+      await seen(etcd).endpoint('a').readThroughQuorum()
+    },
+    120_000,
+  )
 
   test('with a dead voter, only that one can be removed; then a member can be added', async () => {
     const etcd = await started(3, minor)
@@ -156,13 +160,17 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     expect(await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })).toMatchObject({ adopted: false })
   }, 120_000)
 
-  test('with one of four dead, a learner is added, because the others are a quorum of five', async () => {
-    const etcd = await started(4, minor)
-    await etcd.stop('d')
-    const added = await act(etcd, 'etcd.member.add', { member: 'e', host: 'e' })
-    join(etcd, 'e', added)
-    expect(await act(etcd, 'etcd.member.promote', { member: 'e' })).toMatchObject({ promoted: true })
-  }, 120_000)
+  campaignTest(
+    'with one of four dead, a learner is added, because the others are a quorum of five',
+    async () => {
+      const etcd = await started(4, minor)
+      await etcd.stop('d')
+      const added = await act(etcd, 'etcd.member.add', { member: 'e', host: 'e' })
+      join(etcd, 'e', added)
+      expect(await act(etcd, 'etcd.member.promote', { member: 'e' })).toMatchObject({ promoted: true })
+    },
+    120_000,
+  )
 })
 
 test('a leader hands over the leadership before it is removed', async () => {

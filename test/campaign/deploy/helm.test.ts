@@ -48,7 +48,7 @@ test('the chart passes the linter, and the schemas of Kubernetes', async () => {
       join(directory, 'all.yaml'),
     )
   }
-  expect(await validate(rendered)).toMatch(/Validated resource deployment\/ops-worker/)
+  expect(await validate(rendered)).toMatch(/passed for resource deployment\/ops-worker/)
   await expect(validate(rendered.replace('livenessProbe', 'livelinessProbe'))).rejects.toThrow(
     /livelinessProbe/,
   )

@@ -82,6 +82,7 @@ describeOnHosts('the Containerfile', () => {
       const files = join(directory, 'files')
       mkdirSync(files)
       await run('cp', '-r', world.lab.inventory, join(dirname(world.lab.inventory), 'ssh'), files)
+      await run('sed', '-i', `s|${dirname(world.lab.inventory)}/ssh/|ssh/|`, join(files, 'inventory.yaml'))
       await run('chown', '-R', '10001', files)
       const flags = [
         '--isolation=chroot',

@@ -7,6 +7,7 @@ import type { AddressInfo, Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { openSigningKey } from '../../../client/signing.ts'
 import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { packageRoot } from '../../../lab/layout.ts'
 import { allocatePorts, isListening } from '../../../lab/ports.ts'
@@ -95,7 +96,7 @@ outputs: { text: '\${{ steps.got.returned }}' }
     NODE_EXTRA_CA_CERTS: authority.certificate,
     QUORATE_HOME: at('home'),
     QUORATE_RUNBOOKS: directory,
-    QUORATE_NOTIFY: `${urls.secure}/hook ${urls.plain}/plain-hook`,
+    QUORATE_NOTIFY: `a=${urls.secure}/hook b=${urls.plain}/plain-hook`,
   }
   await world.worker.stop()
   await world.worker.start(settings)
@@ -125,15 +126,19 @@ test('etcd and SSH go past the proxy', async () => {
 })
 
 test('the bot uses the proxy', async () => {
-  writeFileSync(
-    at('policy.txt'),
-    'roles: { operator: [ada] }\nchat: { operator: { may: [look], clusters: "*" } }\n',
-  )
+  const key = openSigningKey(at('chat.pem'), 'chat').publicKey
+  const policy = {
+    roles: { operator: ['ada'] },
+    chat: { operator: { may: ['look'], clusters: '*' } },
+    signers: { chat: { key } },
+  }
+  writeFileSync(at('policy.txt'), JSON.stringify(policy))
   const bot = serverProcess({
     what: 'bot',
     command: [join(packageRoot(), 'cli/bootstrap.mjs'), 'chatops', 'matrix'],
     environment: {
       ...settings,
+      QUORATE_KEY: at('chat.pem'),
       QUORATE_POLICY: at('policy.txt'),
       QUORATE_MATRIX_SERVER: urls.secure,
       QUORATE_MATRIX_TOKEN: 'abcdefgh',

@@ -93,6 +93,9 @@ describeOnHosts('the systemd units', () => {
       'cat >/etc/quorate/policy.yaml; systemctl enable --now quorate-chat@matrix',
       'roles: { operator: [ada] }\nchat: { operator: { may: [look], clusters: "*" } }\n',
     )
+    const asked = 'journalctl -o cat -u quorate-chat@matrix | grep -m1 -A1 ^signers:'
+    await until('the key of the bot', () => succeeds(asked))
+    await shell(`${asked} >>/etc/quorate/policy.yaml`)
     await until('the bot', () =>
       succeeds('journalctl -u quorate-chat@matrix | grep "Matrix server .* does not answer"'),
     )

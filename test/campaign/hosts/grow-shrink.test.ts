@@ -83,7 +83,7 @@ function testUpToFive(): void {
       ['etcd-expand', { hosts: ['h4', 'h5'] }, /h4 already has a data directory.*Set it aside/],
       ['etcd-expand', { hosts: ['h5'] }, /4 voters tolerate no more failures than 3/],
       ['etcd-expand', { hosts: ['h5', 'h3'] }, /h3 already runs etcd-3/],
-      ['etcd-expand', { hosts: ['h5', 'h9'] }, /demo has no host h9/],
+      ['etcd-expand', { hosts: ['h5', 'h9'] }, /The inventory has no host "h9"/],
       ['etcd-shrink', { size: 2 }, /2 voters tolerate no more failures than 1/],
       ['etcd-shrink', { size: 1, members: ['etcd-2'] }, /not both/],
       ['etcd-shrink', { members: ['etcd-1', 'etcd-2', 'etcd-3'] }, /No voter would be left/],
