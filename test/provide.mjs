@@ -34,6 +34,12 @@ export async function provideRedis(say) {
   if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
 }
 
+/** Provides a proxy and a builder of images, which only the campaign needs. */
+export async function provideForDeploying(say) {
+  for (const name of ['squid', 'buildah'])
+    if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
+}
+
 /** Provides Prometheus and promtool, which only the campaign needs. */
 export async function providePrometheus(say) {
   const has = (program) => spawnSync(program, ['--version']).status === 0

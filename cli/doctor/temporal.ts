@@ -10,7 +10,7 @@ import { type DoctorFinding, findingsOf } from './finding.ts'
 /** gRPC's status codes. */
 const [invalidArgument, notFound] = [3, 5]
 const hasCode = (error: unknown, code: number): boolean =>
-  isGrpcServiceError(error) && Number(error.code) === code
+  isGrpcServiceError(error) && Object.is(error.code, code)
 
 export async function checkTemporal(connection: TemporalConnection): Promise<readonly DoctorFinding[]> {
   const { ok, warning, problem, unknown } = findingsOf('temporal')

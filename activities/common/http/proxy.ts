@@ -41,7 +41,7 @@ export async function requestThrough(proxy: URL, url: URL, options: Options): Pr
   return secure(url, { ...options, defaultPort: 443, createConnection })
 }
 
-function toProxy(proxy: URL, options: RequestOptions & Options): ClientRequest {
+function toProxy(proxy: URL, options: Omit<RequestOptions, 'headers'> & Options): ClientRequest {
   const { auth, hostname, port } = urlToHttpOptions(proxy)
   const login = auth ? { 'proxy-authorization': `Basic ${Buffer.from(auth).toString('base64')}` } : {}
   const all = { ...options, hostname, port, headers: { ...options.headers, ...login }, agent: false }

@@ -338,8 +338,12 @@ test('a source that could not send is not asked again for the last pass, also by
       const worker = createHosts(bare.inventory)
       writeFileSync(join(fromPath, 'changed'), pass.name)
       const [from, to] = [worker.host('a', { onCommand }), worker.host('b')]
-      const result = await pass({ from, fromPath, to, toPath, key: pass.name }).finally(() => worker.close())
-      expect(result).toMatchObject({ via: 'relay', viaBecause: 'there is no ssh here' })
+      try {
+        const result = await pass({ from, fromPath, to, toPath, key: pass.name })
+        expect(result).toMatchObject({ via: 'relay', viaBecause: 'there is no ssh here' })
+      } finally {
+        await worker.close()
+      }
     }
     expect(jobs).toEqual(['a'])
     expect(readdirSync(join(bare.home('a'), 'quorate/transfers'))).toEqual([])

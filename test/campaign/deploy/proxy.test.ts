@@ -147,7 +147,8 @@ test('the bot uses the proxy', async () => {
     logFile: at('bot.log'),
     ready: /answers 200, but not like a Matrix server/,
   })
-  await bot.start().finally(() => bot.kill())
+  closers.push(() => bot.kill())
+  await bot.start()
   expect(seen).toContainEqual(expect.stringMatching(/^GET \/_matrix\/.* quorate$/))
 })
 

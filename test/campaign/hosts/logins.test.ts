@@ -123,7 +123,11 @@ describeOnHosts('logins', () => {
       })
       const acting = actingOn(lab.inventory)
       const copying = acting.act('dir.copy', { from: 'h1', to: 'h4', exact: false }, transport)
-      expect(await copying.finally(() => acting.environment.close())).toMatchObject({ via: 'direct' })
+      try {
+        expect(await copying).toMatchObject({ via: 'direct' })
+      } finally {
+        await acting.environment.close()
+      }
     })
   })
 
