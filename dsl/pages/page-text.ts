@@ -7,7 +7,11 @@ import type { Expression, PinnedAction, Program, Step, Template } from '../progr
 /** Text in which the names of expressions are in italics: `*member*: stop etcd on *from*`. */
 export function proseOf(template: Template): string {
   return piecesOf(template)
-    .map((piece) => (typeof piece === 'string' ? escapedText(piece) : `*${escapedText(shortName(piece))}*`))
+    .map((piece, at, all) => {
+      if (typeof piece === 'string') return escapedText(piece)
+      // Markdown cannot tell two italic names apart that touch.
+      return `${typeof all[at - 1] === 'object' ? ' ' : ''}*${escapedText(shortName(piece))}*`
+    })
     .join('')
     .trim()
 }
