@@ -112,7 +112,12 @@ function stepsIn(events: readonly HistoryEvent[]): string[] {
   return events.flatMap(({ activityTaskScheduledEventAttributes: attributes }) => {
     if (!attributes) return []
     const [payload] = attributes.input?.payloads ?? []
-    const request = JSON.parse(Buffer.from(payload?.data ?? []).toString() || '{}') as { step?: string }
-    return [attributes.activityType?.name === 'quorate.load' ? '(loading)' : (request.step ?? '?')]
+    const request = JSON.parse(Buffer.from(payload?.data ?? []).toString() || '{}') as {
+      step?: string
+      op?: string
+    }
+    return [
+      attributes.activityType?.name === 'quorate.load' ? '(loading)' : (request.step ?? request.op ?? '?'),
+    ]
   })
 }
