@@ -4,6 +4,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { momentOf } from './attempts.ts'
 import {
+  backupsShape,
   type LostSurvey,
   lostSurveyIn,
   memberHosts,
@@ -25,7 +26,7 @@ export class RecoveryCollector {
   #apiReadyMs: number | undefined
   /** The inputs of the actions that have begun, by step. */
   readonly #inputs = new Map<string, Fields>()
-  #snapshot: { readonly host: unknown; readonly path: unknown } | undefined
+  #snapshot: Fields | undefined
   #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
   #source: RecoverySource | undefined
   /** The attempts to put that data in place, without those that are known to have had no effect. */
@@ -95,7 +96,8 @@ export class RecoveryCollector {
     if (action === 'etcd.probe.write' || takesWrites(output)) this.#writable(atMs)
     if (action === 'kubernetes.inspect' && this.#started && output['apiServersReady'] === true)
       this.#apiReadyMs ??= atMs
-    if (action === 'snapshot.distribute') this.#snapshot = { host: input['host'], path: input['path'] }
+    if (action === 'snapshot.distribute')
+      this.#snapshot = { host: input['host'], path: input['path'], backups: output['backups'] }
     if (action === 'survivor.try') this.#tried(String(input['host']), output)
     if (this.#source === undefined) return
     if (action === 'dir.deactivate') this.#source = { ...this.#source, undone: true }
@@ -114,9 +116,12 @@ export class RecoveryCollector {
   /** A survivor that gets a new identity is restored from a snapshot of its data. */
   #restored(revision: number | undefined): RecoverySource | undefined {
     if (this.#latest === undefined) return undefined
-    const { host = '?', path = '?' } = this.#snapshot ?? {}
+    const { host = '?', path = '?', backups } = this.#snapshot ?? {}
     if (this.#survivor !== undefined && this.#survivor.copy === path) return this.#survivor.source
-    const backup = this.#latest.backups.find((one) => one.host === host && one.path === path)
+    // The survey does not know a snapshot that lies elsewhere, such as on the worker's machine.
+    const backup = [...this.#latest.backups, ...backupsShape.parse(backups)].find(
+      (one) => one.host === host && one.path === path,
+    )
     return {
       kind: 'snapshot',
       place: `${String(host)}:${String(path)}`,

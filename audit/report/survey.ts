@@ -19,6 +19,10 @@ const hostShape = z.object({
   leaderLostAt: text,
 })
 
+export const backupsShape = z
+  .array(z.object({ host: text, path: text, clusterId: text, takenAt: text }))
+  .catch([])
+
 /** The output of `recover.survey`, as any version has recorded it. Released ones have no `verdict` and no `why…Unknown`. */
 const surveyShape = z.object({
   lost: z.literal(true),
@@ -29,7 +33,7 @@ const surveyShape = z.object({
   knownIndex: whole,
   whyRevisionUnknown: z.string().optional(),
   whyIndexUnknown: z.string().optional(),
-  backups: z.array(z.object({ host: text, path: text, clusterId: text, takenAt: text })).catch([]),
+  backups: backupsShape,
 })
 
 export type LostSurvey = z.output<typeof surveyShape>

@@ -145,7 +145,7 @@ test('without Temporal, the workers, the backup host, one host and all data, the
   await expectTyped(inspect, 0, 'etcd-recover')
   await expectTyped(plan, 0, 'It could run now')
   await expectTyped(run, 3, `taken at ${takenAt}`)
-  await expectTyped(approve, 0, 'is restored, but has no backup yet')
+  await expectTyped(approve, 0, 'tell people: demo is restored')
   await expectTyped(again, 0, '')
   await expectTyped(report, 0, '')
 
@@ -157,6 +157,7 @@ test('without Temporal, the workers, the backup host, one host and all data, the
   expect(
     parse(readFileSync(join(machine, 'kit/inventory.yaml'), 'utf8')).clusters.demo.members['etcd-3'],
   ).toBe('h4')
-  expect(readFileSync(join(machine, 'kit/report.html'), 'utf8')).toContain('@worker')
+  const html = readFileSync(join(machine, 'kit/report.html'), 'utf8')
+  expect([html.includes('@worker'), html.includes('its age is not known')]).toEqual([true, false])
   expect(existsSync(join(machine, 'home/.cache/quorate'))).toBe(false)
 })

@@ -1,5 +1,6 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -56,7 +57,11 @@ beforeAll(async () => {
     QUORATE_BY: 'ada',
   }
 })
-afterAll(() => world?.close())
+const children: ChildProcess[] = []
+afterAll(async () => {
+  for (const child of children) child.kill('SIGKILL')
+  await world?.close()
+})
 
 const ask = ['run', 'ask-and-restart', '--cluster', 'demo']
 const company = (...words: string[]) =>
@@ -67,6 +72,7 @@ function begin(...words: string[]) {
   const child = spawn(process.execPath, [resolve(__dirname, '../../cli/bootstrap.mjs'), ...words], {
     env: { ...process.env, ...laptop },
   })
+  children.push(child)
   let said = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => (said += chunk.toString()))
@@ -208,6 +214,21 @@ test('a dead member is replaced though its host kept the backups', async () => {
   ])
   expect(await local('run', 'etcd-replace-member', '--local', '--cluster', 'demo', ...inputs)).toEqual(
     ends(0, /one/),
+  )
+  expect(await membersNow(world)).toHaveLength(3)
+})
+
+test('a plain snapshot without a manifest is restored from this machine', async () => {
+  const snapshot = world.lab.hosts
+    .map(({ layout }) => join(layout.workDir, 'backups'))
+    .flatMap((folder) => (existsSync(folder) ? readdirSync(folder).map((file) => join(folder, file)) : []))
+    .find((file) => file.endsWith('.db'))
+  const copy = join(world.directory, 'my snapshot.db')
+  copyFileSync(snapshot ?? '', copy)
+  for (const host of Object.values(whoIsWhere(world).hosts)) await world.lab.kill(host)
+  const inputs = ['--snapshot', copy, '--input', 'approved=true', '--input', 'stable=1s']
+  expect(await local('run', 'etcd-restore-snapshot', '--local', '--cluster', 'demo', ...inputs)).toEqual(
+    ends(0, /@worker:.*my snapshot\.db/),
   )
   expect(await membersNow(world)).toHaveLength(3)
 })
