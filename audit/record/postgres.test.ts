@@ -163,6 +163,16 @@ describeHere('the record in Postgres', () => {
       await expect(openPostgresStore(url)).rejects.not.toThrow(/secret/)
     })
 
+    test('a connection that breaks while it is in use fails its query, and not the process', async () => {
+      const snapshot = await store.snapshot?.()
+      await query(
+        owner,
+        `select pg_terminate_backend(pid, 5000) from pg_stat_activity where usename = 'worker'`,
+      )
+      await expect(all(snapshot?.keys() ?? store.keys())).rejects.toThrow('cannot be read or written')
+      await snapshot?.close()
+    })
+
     test('a broken connection is replaced', async () => {
       await query(owner, `select pg_terminate_backend(pid) from pg_stat_activity where usename = 'worker'`)
       await record(store, { run: 'r2' }).catch(() => undefined)

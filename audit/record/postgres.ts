@@ -48,6 +48,8 @@ function connectionsTo(url: string, options?: string): pg.Pool {
   })
   // An idle connection broke. The next query reconnects or reports the error.
   pool.on('error', () => undefined)
+  // The pool does not listen to a connection that is in use, and an error event without a listener ends the process.
+  pool.on('connect', (client) => client.on('error', () => undefined))
   return pool
 }
 
@@ -59,6 +61,7 @@ function connectionsTo(url: string, options?: string): pg.Pool {
 export async function preparePostgres(adminUrl: string, role: string): Promise<void> {
   const name = nameOf(adminUrl)
   const client = new pg.Client({ connectionString: adminUrl, connectionTimeoutMillis: 10_000 })
+  client.on('error', () => undefined)
   const quoted = pg.escapeIdentifier(role)
   try {
     await client.connect()
