@@ -4,20 +4,28 @@
 # The script needs a mount namespace of its own, so that the mounts disappear with the host's last process.
 # systemd-nspawn runs without D-Bus and machined, so the machine itself does not need systemd.
 #
-# Arguments: MACHINE HOST BRIDGE LAYERS UPPER WORK MOUNT DISK GROUP…
+# Arguments: MACHINE HOST BRIDGE LAYERS UPPER WORK MOUNT DISK ETCD_DISK GROUP…
 #   MACHINE HOST        the name for systemd-nspawn, and the host name
 #   BRIDGE              the network bridge of the lab
 #   LAYERS UPPER WORK   the directories of the overlay
 #   MOUNT               the directory to mount the overlay on
 #   DISK                the image of /var/lib
+#   ETCD_DISK           the image of /var/lib/etcd, if that file exists
 #   GROUP               the directory of a control group to join
 
 set -eu
-machine=$1 host=$2 bridge=$3 layers=$4 upper=$5 work=$6 mount=$7 disk=$8
-shift 8
+machine=$1 host=$2 bridge=$3 layers=$4 upper=$5 work=$6 mount=$7 disk=$8 etcd_disk=$9
+shift 9
 for group; do echo $$ >"$group/cgroup.procs"; done
 mount -t overlay overlay -o "lowerdir=$layers,upperdir=$upper,workdir=$work" "$mount"
 mount -o loop "$disk" "$mount/var/lib"
+if [ -e "$etcd_disk" ]; then
+  data=$mount/var/lib/etcd
+  owner=$(stat -c %u:%g "$data")
+  mount -o loop "$etcd_disk" "$data"
+  chown "$owner" "$data"
+  chmod 700 "$data"
+fi
 cd /
 exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 systemd-nspawn --quiet --boot \
   --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \

@@ -145,5 +145,7 @@ function serviceCommand(kind: LabHostKind, verb: 'start' | 'stop'): readonly str
       return ['sh', '-c', labScript('hosts/kubeadm/switch-etcd.sh'), 'etcd', verb, manifests]
     case 'haproxy':
       throw new Error(`The host with HAProxy has no etcd to ${verb}.`)
+    case 'bastion':
+      throw new Error(`The bastion has no etcd to ${verb}.`)
   }
 }

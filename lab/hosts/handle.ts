@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EtcdTls } from '../etcd-client.ts'
 import { credentialsIn } from '../kubernetes-client.ts'
+import { sidePorts } from './company.ts'
 import { type Faults, faultsOf } from './faults.ts'
 import { adminConfig } from './kubeadm/control-plane.ts'
 import { apiServerPort } from './kubeadm/kubeadm.ts'
@@ -9,7 +10,7 @@ import { type Machine, machineOf, type LabCommandResult, type LabCommandOptions 
 import { clientPort, pkiDir, urlOf } from './member.ts'
 import { hostAndPort } from './names.ts'
 import { runningLabs, endLab } from './registry.ts'
-import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
+import { canRunEtcd, type HostsLabRecord, type LabHostKind, type RecordedHost } from './record.ts'
 
 export interface HostOfLab {
   readonly name: string
@@ -38,6 +39,8 @@ export interface HostsLab extends Faults {
   readonly directory: string
   readonly cluster: string
   readonly inventory: string
+  /** At a company: the configuration with which `ssh` reaches the hosts. */
+  readonly sshConfig?: string
   /** The version of etcd that the hosts run. */
   readonly version: string
   /** All versions of etcd on the hosts. */
@@ -80,12 +83,13 @@ export function hostsLab(lab: HostsLabRecord): HostsLab {
       throw new Error(`The lab has no host ${name}; it has ${[...machines.keys()].join(', ')}.`)
     return found
   }
+  const port = lab.company ? sidePorts.etcd : clientPort
   const shown = ({ name, address, kind }: RecordedHost): HostOfLab => ({
     name,
     address,
-    endpoint: hostAndPort(address, clientPort),
+    endpoint: hostAndPort(address, port),
     kind,
-    clientPort,
+    clientPort: port,
   })
   const hosts = lab.hosts.map(shown)
   const tls = lab.tls ? readTls(lab.directory) : undefined
@@ -97,12 +101,13 @@ export function hostsLab(lab: HostsLabRecord): HostsLab {
     directory: lab.directory,
     cluster: lab.cluster,
     inventory: join(lab.directory, 'inventory.yaml'),
+    ...(lab.company && { sshConfig: join(lab.directory, 'ssh/config') }),
     version: lab.versions[0] ?? '',
     versions: lab.versions,
     members: lab.members,
     spares: lab.spares,
     hosts,
-    endpoints: hosts.filter(({ kind }) => kind !== 'haproxy').map(({ endpoint }) => endpoint),
+    endpoints: hosts.filter(canRunEtcd).map(({ endpoint }) => endpoint),
     ...(tls && { tls }),
     ...(kubernetes && { kubernetes }),
     host: (name) => shown(machine(name).host),

@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { randomBytes } from 'node:crypto'
 import { basename, dirname, join } from 'node:path'
+import { firewallUnit } from './company.ts'
 import type { LabHostFile } from './host-file.ts'
 import { enabledUnits, kindFiles } from './kinds.ts'
 import { controlPlaneName } from './kubeadm/node-files.ts'
@@ -61,7 +62,7 @@ function commonFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust):
 }
 
 /** The kinds without programs of etcd. A static pod has them in its image. */
-const withoutEtcd: ReadonlySet<LabHostKind> = new Set(['haproxy', 'kubeadm'])
+const withoutEtcd: ReadonlySet<LabHostKind> = new Set(['haproxy', 'bastion', 'kubeadm'])
 
 function apiServers({ kubernetes, members, hosts }: HostsLabRecord, host: RecordedHost): string {
   if (kubernetes === undefined) return ''
@@ -72,7 +73,7 @@ function apiServers({ kubernetes, members, hosts }: HostsLabRecord, host: Record
 
 function links(lab: HostsLabRecord, host: RecordedHost): Record<string, string> {
   const [version] = lab.versions
-  const units = enabledUnits(lab, host)
+  const units = [...enabledUnits(lab, host), ...(lab.company ? [firewallUnit] : [])]
   return {
     ...(withoutEtcd.has(host.kind) || version === undefined ? {} : { 'opt/etcd/current': version }),
     ...Object.fromEntries(

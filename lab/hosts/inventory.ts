@@ -9,14 +9,21 @@ export function hostsInventory(lab: HostsLabRecord): string {
   const text = yamlText({
     inventory: 1,
     defaults: {
-      ssh: { user: 'ops', identity: 'ssh/id_ed25519', knownHosts: 'ssh/known_hosts', sudo: true },
+      ssh: lab.company
+        ? { transport: 'openssh', config: 'ssh/config', sudo: true }
+        : { user: 'ops', identity: 'ssh/id_ed25519', knownHosts: 'ssh/known_hosts', sudo: true },
       ...(lab.kubernetes === undefined && { etcd: etcdUnderSystemd(lab) }),
     },
     hosts: Object.fromEntries(
-      lab.hosts.map(({ name, address, kind }) => {
-        const etcd = etcdOnKind(kind)
-        return [name, { address, ...(etcd === undefined || Object.keys(etcd).length === 0 ? {} : { etcd }) }]
-      }),
+      lab.hosts
+        .filter(({ kind }) => kind !== 'bastion')
+        .map(({ name, address, kind }) => {
+          const etcd = etcdOnKind(kind)
+          return [
+            name,
+            { address, ...(etcd === undefined || Object.keys(etcd).length === 0 ? {} : { etcd }) },
+          ]
+        }),
     ),
     clusters: { [lab.cluster]: clusterEntry(lab) },
   })

@@ -25,6 +25,8 @@ export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly
       return nodeFiles
     case 'haproxy':
       return [{ path: 'etc/haproxy/haproxy.cfg', text: haproxySettings(lab) }]
+    case 'bastion':
+      return []
   }
 }
 
@@ -38,6 +40,7 @@ export function enabledUnits(lab: HostsLabRecord, { kind, name }: RecordedHost):
     case 'supervise':
       return ['/etc/systemd/system/svscan.service']
     case 'script':
+    case 'bastion':
       return []
     case 'kubeadm':
       return ['/usr/lib/systemd/system/containerd.service', '/usr/lib/systemd/system/kubelet.service']
@@ -78,6 +81,7 @@ export function etcdOnKind(kind: LabHostKind): object | undefined {
     case 'kubeadm':
       return {}
     case 'haproxy':
+    case 'bastion':
       return undefined
   }
 }

@@ -6,13 +6,14 @@ import { whenGone } from '../end-with-parent.ts'
 import { createEtcdClient } from '../etcd-client.ts'
 import { allOrFirstError } from '../lab-host.ts'
 import { controlGroup, makeControlGroup } from './cgroups.ts'
+import { bastion } from './company.ts'
 import { type HostsLab, hostsLab } from './handle.ts'
 import { finishControlPlane } from './kubeadm/api-servers.ts'
 import type { KubernetesParts } from './kubeadm/control-plane.ts'
 import { imageStore } from './kubeadm/image-store.ts'
 import { labNames, labNetwork } from './names.ts'
 import { prepareLab } from './prepare.ts'
-import { type HostsLabRecord, type RecordedHost, startedTicks } from './record.ts'
+import { canRunEtcd, type HostsLabRecord, type RecordedHost, startedTicks } from './record.ts'
 import { runningLabs, claimNumber, ownerLives } from './registry.ts'
 import { requireHostsLab } from './requirements.ts'
 import { etcdLayer, etcdOfVersion, etcdUserId, kubernetesLayer, rootFileSystem } from './root-file-system.ts'
@@ -52,6 +53,11 @@ export interface HostsLabOptions {
   readonly tls?: boolean
   /** Gives the hosts IPv6 addresses only. Default false. */
   readonly ipv6?: boolean
+  /**
+   * Sets up the hosts as a company does: a bastion, certificates for SSH, a firewall that lets this machine reach only
+   * the bastion's SSH server, no SSH between hosts, a login that prints, and a disk for etcd alone. Default false.
+   */
+  readonly company?: boolean
   /** The name of the cluster in the inventory. Default `demo`. */
   readonly cluster?: string
   /** False configures no etcd, and the inventory has no members. Default true. */
@@ -138,7 +144,7 @@ interface Made {
 function recordOf(options: HostsLabOptions, made: Made): HostsLabRecord {
   const { directory, number, layers, binaries, kubernetes } = made
   const { members = 3, spares = kubernetes ? 1 : 2, extras = [], cluster = 'demo', start = true } = options
-  const { tls = true, ipv6 = false } = options
+  const { tls = true, ipv6 = false, company = false } = options
   const { address } = labNetwork({ number, ipv6 })
   const plain = Array.from({ length: members + spares }, (_, index) => ({
     name: `h${index + 1}`,
@@ -146,7 +152,7 @@ function recordOf(options: HostsLabOptions, made: Made): HostsLabRecord {
     kind: kubernetes ? ('kubeadm' as const) : ('systemd' as const),
   }))
   const special = extras.map((extra, index) => ({ ...extraHosts[extra], address: address(101 + index) }))
-  const withEtcd = [...plain, ...special.filter(({ kind }) => kind !== 'haproxy')]
+  const withEtcd = [...plain, ...special.filter(canRunEtcd)]
   const withMember = start ? plain.slice(0, members) : []
   const ticks = startedTicks(process.pid)
   return {
@@ -155,6 +161,7 @@ function recordOf(options: HostsLabOptions, made: Made): HostsLabRecord {
     cluster,
     tls,
     ipv6,
+    company,
     unitDirectory: options.unitDirectory ?? '/usr/lib/systemd/system',
     versions: binaries.map(({ version }) => version),
     ...(kubernetes && { kubernetes: kubernetes.programs.version }),
@@ -163,18 +170,22 @@ function recordOf(options: HostsLabOptions, made: Made): HostsLabRecord {
       withMember.map(({ name }, index) => [kubernetes ? name : `etcd-${index + 1}`, name]),
     ),
     spares: withEtcd.slice(withMember.length).map(({ name }) => name),
-    hosts: [...plain, ...special],
+    hosts: [...plain, ...special, ...(company ? [{ ...bastion, address: address(2) }] : [])],
     ...(ticks !== undefined && { owner: { pid: process.pid, startedTicks: ticks } }),
     since: new Date().toISOString(),
   }
 }
 
-function refuseWithKubeadm({ extras = [], tls }: HostsLabOptions, versions: readonly string[]): void {
+function refuseWithKubeadm(
+  { extras = [], tls, company }: HostsLabOptions,
+  versions: readonly string[],
+): void {
   const old = versions.filter((version) => !/^3\.[56](\.|$)/.test(version))
   const other = extras.filter((extra) => extra !== 'haproxy')
   const why = [
     ...(old.length > 0 ? [`runs etcd 3.5 and 3.6, not ${old.join(', ')}`] : []),
     ...(other.length > 0 ? [`has no hosts for etcd under ${other.join(', ')}`] : []),
+    ...(company === true ? ['cannot be at a company'] : []),
     ...(tls === false ? ['always uses TLS'] : []),
   ]
   if (why.length > 0) throw new Error(`A lab with kubeadm ${why.join(', and ')}.`)

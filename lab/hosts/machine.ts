@@ -5,9 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { logTail, sshAnswers } from '../lab-host.ts'
 import { runCommand } from '../programs/run-command.ts'
 import { type ControlGroup, controlGroup, makeControlGroup } from './cgroups.ts'
+import { sidePorts } from './company.ts'
 import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
-import type { HostsLabRecord, RecordedHost } from './record.ts'
+import { canRunEtcd, type HostsLabRecord, type RecordedHost } from './record.ts'
 import { labScript } from '../script.ts'
 
 export interface LabCommandResult {
@@ -44,6 +45,7 @@ export function machinePlaces(directory: string, host: string) {
     work: join(root, 'work'),
     mount: join(root, 'mount'),
     disk: join(root, 'disk.img'),
+    etcdDisk: join(root, 'etcd.img'),
     console: join(root, 'console.log'),
   }
 }
@@ -74,14 +76,18 @@ export function machineOf(lab: HostsLabRecord, host: RecordedHost): Machine {
   return machine
 }
 
-/** Creates the disk for `/var/lib` of a host, in a sparse file. It is a separate file system, so that tests can fill it. */
-export async function makeDisk(lab: HostsLabRecord, host: string): Promise<void> {
+/**
+ * Creates the disk for `/var/lib` of a host, in a sparse file. It is a separate file system, so that tests can fill it.
+ * At a company, etcd's data directory has another.
+ */
+export async function makeDisks(lab: HostsLabRecord, host: RecordedHost): Promise<void> {
   const lower = lab.layers.at(-1) ?? ''
-  const { disk } = machinePlaces(lab.directory, host)
+  const { disk, etcdDisk } = machinePlaces(lab.directory, host.name)
   const quick = ['-q', '-F', '-m', '0', '-E', 'lazy_itable_init=1,lazy_journal_init=1']
-  await runCommand('mkfs.ext4', [...quick, '-d', join(lower, 'var/lib'), disk, '4G'], {
-    timeoutMs: 60_000,
-  })
+  const make = (...words: readonly string[]) =>
+    runCommand('mkfs.ext4', [...quick, ...words, '4G'], { timeoutMs: 60_000 })
+  await make('-d', join(lower, 'var/lib'), disk)
+  if (lab.company && canRunEtcd(host)) await make(etcdDisk)
 }
 
 /** Moves the host's own files below `/var/lib` to its disk, and copies directories of this machine there, by name. */
@@ -111,12 +117,22 @@ const LINK_TIMEOUT_MS = 10_000
 
 function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
   const names = labNames(lab.number)
-  const { upper, work, mount, disk, console } = machinePlaces(lab.directory, name)
+  const { upper, work, mount, disk, etcdDisk, console } = machinePlaces(lab.directory, name)
   const group = controlGroup(`${names.group}/${name}`)
   makeControlGroup(group)
   for (const directory of [upper, work, mount]) mkdirSync(directory, { recursive: true })
   const log = openSync(console, 'a')
-  const words = [names.machine(name), name, names.bridge, lab.layers.join(':'), upper, work, mount, disk]
+  const words = [
+    names.machine(name),
+    name,
+    names.bridge,
+    lab.layers.join(':'),
+    upper,
+    work,
+    mount,
+    disk,
+    etcdDisk,
+  ]
   const child = spawn(
     'unshare',
     [
@@ -143,7 +159,7 @@ async function untilSshAnswers(lab: HostsLabRecord, { name, address }: RecordedH
   child.once('error', ({ message }) => (ended = message))
   child.once('exit', (code, signal) => (ended = `with ${code ?? signal}`))
   const deadline = Date.now() + BOOT_TIMEOUT_MS
-  while (!(await sshAnswers(address, 22, 500))) {
+  while (!(await sshAnswers(address, lab.company ? sidePorts.ssh : 22, 500))) {
     if (ended !== undefined)
       throw new Error(`Lab host ${name} did not boot: it ended (${ended}); ${logTail(console)}`)
     if (Date.now() > deadline)

@@ -1,13 +1,22 @@
-import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair } from '../ssh-host/host-key.ts'
 import { makeIdentity } from '../ssh-trust.ts'
+import { companyFiles, makeCompanyLogin } from './company.ts'
 import type { LabHostFile } from './host-file.ts'
 import { writeHostFiles, writeInto } from './host-files.ts'
 import { hostsInventory } from './inventory.ts'
 import { type KubernetesParts, writeControlPlane } from './kubeadm/control-plane.ts'
-import { machinePlaces, makeDisk } from './machine.ts'
+import { machinePlaces, makeDisks } from './machine.ts'
 import { environmentFile, environmentText, flagOf, memberSettings } from './member.ts'
 import { makeNetwork } from './network.ts'
 import { createAuthority } from './pki.ts'
@@ -33,7 +42,7 @@ export async function prepareLab(
   await Promise.all([
     makeNetwork(lab),
     makeTrustAndFiles(lab, environment),
-    ...lab.hosts.map(({ name }) => makeDisk(lab, name)),
+    ...lab.hosts.map((host) => makeDisks(lab, host)),
   ])
   if (kubernetes !== undefined) await writeControlPlane(lab, kubernetes, etcdFlags(environment))
   linkBinaries(lab.directory, binaries)
@@ -70,14 +79,20 @@ async function makeTrustAndFiles(
   environment: PrepareOptions['environment'],
 ): Promise<void> {
   const ssh = join(lab.directory, 'ssh')
-  const authorized = makeIdentity(join(ssh, 'id_ed25519'), `quorate-lab-${lab.number}`)
+  const own = makeIdentity(join(ssh, 'id_ed25519'), `quorate-lab-${lab.number}`)
+  // The hosts of a company accept the key only with its certificate.
+  const authorized = lab.company ? '' : own
+  if (lab.company) await makeCompanyLogin(lab, ssh)
   const pki = lab.tls && lab.kubernetes === undefined ? await makeCertificates(lab) : undefined
-  const known = lab.hosts.map((host) => {
+  for (const host of lab.hosts) {
     const pair = createKeyPair(host.name)
+    const publicKey = pair.public.split(' ').slice(0, 2).join(' ')
     writeHostFiles(lab, host, { hostKey: pair.private, authorized, ...(pki !== undefined && { pki }) })
-    return `${host.address} ${pair.public.split(' ').slice(0, 2).join(' ')}\n`
-  })
-  writeFileSync(join(ssh, 'known_hosts'), known.join(''))
+    if (lab.company)
+      for (const file of await companyFiles(lab, host, ssh, publicKey))
+        writeInto(machinePlaces(lab.directory, host.name).upper, file)
+    else appendFileSync(join(ssh, 'known_hosts'), `${host.address} ${publicKey}\n`)
+  }
   if (lab.kubernetes !== undefined) return
   for (const [member, on] of Object.entries(lab.members))
     for (const host of lab.hosts.filter(({ name }) => name === on))

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 
-/** The service manager of etcd on a host. A host with HAProxy has no etcd. */
-const kinds = ['systemd', 'docker', 'supervise', 'script', 'kubeadm', 'haproxy'] as const
+/** The service manager of etcd on a host. A host with HAProxy and a bastion have no etcd. */
+const kinds = ['systemd', 'docker', 'supervise', 'script', 'kubeadm', 'haproxy', 'bastion'] as const
 
 const host = z.object({
   name: z.string(),
@@ -19,6 +19,8 @@ const record = z.object({
   tls: z.boolean(),
   /** True if the hosts have IPv6 addresses only. */
   ipv6: z.boolean().default(false),
+  /** True if the hosts have the network and the logins of a company. */
+  company: z.boolean().default(false),
   /** The versions of etcd on the hosts, such as `3.6.16`. The members run the first one. */
   versions: z.array(z.string()),
   /** The version of Kubernetes, if kubeadm set the hosts up. */
@@ -39,6 +41,9 @@ const record = z.object({
 export type HostsLabRecord = z.output<typeof record>
 export type LabHostKind = (typeof kinds)[number]
 export type RecordedHost = HostsLabRecord['hosts'][number]
+
+export const canRunEtcd = ({ kind }: Pick<RecordedHost, 'kind'>): boolean =>
+  kind !== 'haproxy' && kind !== 'bastion'
 
 /** Reads the description of a lab. Undefined if the file is missing or invalid. */
 export function readRecord(file: string): HostsLabRecord | undefined {

@@ -9,6 +9,7 @@ export const hostsLabPackages = [
   'iproute2',
   'mmdebstrap',
   'nftables',
+  'openssh-client',
   'openssl',
   'systemd-container',
   'util-linux',
@@ -62,7 +63,17 @@ export async function installHostsLabPackages(say: (line: string) => void): Prom
   requireHostsLab()
 }
 
-const programs = ['ip', 'mkfs.ext4', 'mmdebstrap', 'nft', 'nsenter', 'openssl', 'systemd-nspawn', 'unshare']
+const programs = [
+  'ip',
+  'mkfs.ext4',
+  'mmdebstrap',
+  'nft',
+  'nsenter',
+  'openssl',
+  'ssh-keygen',
+  'systemd-nspawn',
+  'unshare',
+]
 
 function missingPrograms({ path }: MachineFacts): string[] {
   return programs.filter((name) => programOnPath(name, path) === undefined)

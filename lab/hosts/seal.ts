@@ -1,10 +1,10 @@
+import { sidePorts } from './company.ts'
 import type { HostOfLab, HostsLab } from './handle.ts'
 import { clientPort } from './member.ts'
 import { hostAndPort } from './names.ts'
 import { labScript } from '../script.ts'
 
-/** The port for clients other than Quorate. It is in no inventory and in no setting of etcd. */
-const sidePort = 12_379
+const sidePort = sidePorts.etcd
 
 /**
  * Makes each data directory a mount point, and drops all packets between this machine and etcd's ports, so that a worker

@@ -6,7 +6,9 @@ import type * as labInventory from '../../lab/lab-inventory.ts'
 
 // The tests of jobs, copies, the way to etcd and crashes once more, with `transport: openssh` in their inventories.
 
+/** A host behind a bastion keeps ssh2, because some bastions of these tests do not forward, and `ssh` cannot pass those. */
 function overOpenSsh(host: Host): Host {
+  if (host.ssh.via !== undefined) return host
   const { user, port, identity, knownHosts } = host.ssh
   return { ...host, ssh: { ...host.ssh, openssh: { config: '/dev/null', user, port, identity, knownHosts } } }
 }
@@ -15,8 +17,18 @@ jest.mock('../../activities/host/ssh/hosts.ts', (): typeof hosts => {
   const actual = jest.requireActual<typeof hosts>('../../activities/host/ssh/hosts.ts')
   return {
     ...actual,
-    createHosts: (inventory, options) =>
-      actual.createHosts({ ...inventory, hosts: mapValues(inventory.hosts, overOpenSsh) }, options),
+    createHosts(inventory, options) {
+      const all = actual.createHosts(
+        { ...inventory, hosts: mapValues(inventory.hosts, overOpenSsh) },
+        options,
+      )
+      // Without a configuration, a loopback address is this machine for `ssh` too.
+      const ownHost: typeof all.ownHost = (name, current) => ({
+        ...all.ownHost(name, current),
+        isWorkersMachine: inventory.hosts[name]?.ssh.via === undefined,
+      })
+      return { ...all, ownHost }
+    },
   }
 })
 

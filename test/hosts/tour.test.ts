@@ -19,8 +19,8 @@ const LONGEST_GAP = 0.25
 
 /**
  * The main procedures one after another on the same hosts, with systemd, OpenSSH and TLS, while a client writes. The
- * data directories are mount points, and a firewall drops the worker's packets to etcd, so it has only SSH. The
- * campaign also runs the other procedures, versions, service managers and second faults.
+ * hosts are at a company: behind a bastion, with certificates, and without SSH to each other. The tour of kubeadm has
+ * the open network. The campaign also runs the other procedures, versions, service managers and second faults.
  */
 describeOnHosts('a cluster on real hosts', () => {
   let world: HostsWorld
@@ -35,7 +35,7 @@ describeOnHosts('a cluster on real hosts', () => {
       versions: ['3.6'],
       spares: 2,
       start: false,
-      sealed: true,
+      company: true,
       prepare: (lab) => describeCluster({ lab }, { spares: ['h4', 'h5'] }),
     })
   }, 180_000)

@@ -8,7 +8,6 @@ import { type EtcdTls } from '../../lab/etcd-client.ts'
 import type { HostsLab } from '../../lab/hosts/handle.ts'
 import { type HostsLabOptions, startHostsLab } from '../../lab/hosts/lab.ts'
 import { whyNoHostsLab } from '../../lab/hosts/requirements.ts'
-import { sealHosts } from '../../lab/hosts/seal.ts'
 import { hasKubernetes } from '../../lab/programs/kubernetes-programs.ts'
 import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
@@ -35,8 +34,6 @@ export interface HostsWorld {
 }
 
 export interface HostsWorldOptions extends Omit<HostsLabOptions, 'directory' | 'keep'> {
-  /** Makes the data directories mount points, and leaves the worker only SSH. See `sealHosts`. */
-  readonly sealed?: boolean
   /** Called when the hosts are up and the worker is not yet started. Bare hosts need an inventory before it starts. */
   readonly prepare?: (lab: HostsLab) => void
   /** Additional environment variables of the worker, such as `QUORATE_RUNBOOKS`. */
@@ -56,7 +53,7 @@ export const describeOnKubeadm: typeof describeOnHosts =
   canHaveHosts() && (process.env['CI'] === 'true' || hasKubernetes()) ? describe : describe.skip
 
 export async function startHostsWorld(options: HostsWorldOptions = {}): Promise<HostsWorld> {
-  const { workerEnvironment = {}, prepare, sealed = false, ...labOptions } = options
+  const { workerEnvironment = {}, prepare, ...labOptions } = options
   const directory = mkdtempSync(join(tmpdir(), 'quorate-hosts-'))
   const closers: (() => Promise<unknown>)[] = []
   const close = async (): Promise<void> => {
@@ -67,9 +64,8 @@ export async function startHostsWorld(options: HostsWorldOptions = {}): Promise<
     if (problems.length > 0) throw problems[0]
   }
   try {
-    const open = await startHostsLab({ ...labOptions, directory: join(directory, 'lab') })
-    closers.push(() => open.stop())
-    const lab = sealed ? await sealHosts(open) : open
+    const lab = await startHostsLab({ ...labOptions, directory: join(directory, 'lab') })
+    closers.push(() => lab.stop())
     prepare?.(lab)
     const temporal = await startTemporal({
       binary: (await createBinaryFinder().temporal()).path,

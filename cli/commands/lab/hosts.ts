@@ -29,7 +29,7 @@ const install: Command = {
 const up: Command = {
   name: 'lab hosts up',
   usage:
-    '[--version V] [--members N] [--spares N] [--with KIND,…] [--packages NAME,…] [--no-tls] [--ipv6] [--bare]',
+    '[--version V] [--members N] [--spares N] [--with KIND,…] [--packages NAME,…] [--no-tls] [--ipv6] [--company] [--bare]',
   summary: 'boot real hosts with an etcd cluster on this machine (needs root on Linux)',
   details: `Boots the hosts h1, h2, … with systemd, OpenSSH and their own addresses. The first ones run the members etcd-1, etcd-2,
 …, the others are spares. The lab runs until \`quorate lab hosts down\`.
@@ -42,7 +42,10 @@ const up: Command = {
 
 --with kubeadm sets up h1, h2, … as kubeadm does: a kubelet runs etcd and kube-apiserver as static pods, and each member has the
 name of its host. Its programs come from the directory QUORATE_KUBERNETES, the PATH, the official release, or a build with Go
-that takes half an hour once.`,
+that takes half an hour once.
+
+--company adds the bastion gate and certificates for SSH. This machine reaches only the bastion's SSH server, hosts have no SSH
+to each other, logins print a greeting, and etcd has a disk of its own.`,
   flags: {
     version: {
       type: 'string',
@@ -64,6 +67,7 @@ that takes half an hour once.`,
     packages: { type: 'string', value: 'NAME,NAME', help: 'more Debian packages on all hosts' },
     'no-tls': { type: 'boolean', help: 'use plain HTTP for clients and peers' },
     ipv6: { type: 'boolean', help: 'use IPv6 addresses only' },
+    company: { type: 'boolean', help: 'use the network and the logins of a company, see above' },
     bare: { type: 'boolean', help: 'configure no etcd, to try the bootstrap of a cluster' },
     directory: directoryFlag,
   },
@@ -84,6 +88,7 @@ that takes half an hour once.`,
       packages: listIn(flags.text('packages')),
       tls: !flags.on('no-tls'),
       ipv6: flags.on('ipv6'),
+      company: flags.on('company'),
       start: !flags.on('bare'),
     }
     const { startHostsLab } = await import('../../../lab/hosts/lab.ts')
@@ -192,7 +197,9 @@ async function show({ flags, terminal }: Invocation, lab: HostsLab) {
   ])
   terminal.out(table(['HOST', 'ADDRESS', 'KIND', 'STATE', 'MEMBER'], rows, roomIn(terminal)))
   const [identity, known] = [join(directory, 'ssh/id_ed25519'), join(directory, 'ssh/known_hosts')]
-  const options = ['-i', identity, '-o', `UserKnownHostsFile=${known}`]
+  const options = lab.sshConfig
+    ? ['-F', lab.sshConfig]
+    : ['-i', identity, '-o', `UserKnownHostsFile=${known}`]
   terminal.out(`
   ${argvText(['quorate', 'lab', 'hosts', 'shell', ...(flags.text('directory') === undefined ? [] : ['--directory', directory])])}
   export QUORATE_INVENTORY=${argvText([inventory])}${kubeconfig ? `\n  export KUBECONFIG=${argvText([kubeconfig])}` : ''}
@@ -205,7 +212,7 @@ async function hostShown(lab: HostsLab, name: string): Promise<HostShown> {
   const { address, endpoint, kind } = lab.host(name)
   const state = lab.state(name)
   const nothing = { name, address, kind, state, member: null, version: null, leader: false }
-  if (state !== 'up' || kind === 'haproxy') return nothing
+  if (state !== 'up' || !lab.endpoints.includes(endpoint)) return nothing
   const client = createEtcdClient(endpoint, lab.tls)
   try {
     const { memberId, leader, version } = await client.status()
