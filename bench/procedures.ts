@@ -39,8 +39,13 @@ interface Row {
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
-const { names, rounds, json, profile } = readArguments()
-const world = await startWorld({ runbooks: [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook], profile, say })
+const { names, rounds, json, profile, postgres } = readArguments()
+const world = await startWorld({
+  runbooks: [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook],
+  profile,
+  postgres,
+  say,
+})
 try {
   const ansible = await prepareAnsible(world, say).catch((error: unknown) => {
     say(`Ansible is left out: ${messageOf(error)}`)
@@ -66,16 +71,17 @@ function readArguments() {
       rounds: { type: 'string', default: '3' },
       json: { type: 'boolean', default: false },
       profile: { type: 'boolean', default: false },
+      postgres: { type: 'boolean', default: false },
     },
   })
   const known = Object.keys(procedures).filter((name): name is keyof typeof procedures => name in procedures)
   const rounds = Number(values.rounds)
   if (!positionals.every((name) => name in procedures) || !Number.isInteger(rounds) || rounds < 1) {
-    say(`Usage: npm run bench -- [${known.join(' | ')}] [--rounds N] [--profile] [--json]`)
+    say(`Usage: npm run bench -- [${known.join(' | ')}] [--rounds N] [--postgres] [--profile] [--json]`)
     process.exit(2)
   }
   const names = positionals.length === 0 ? known : known.filter((name) => positionals.includes(name))
-  return { names, rounds, json: values.json, profile: values.profile }
+  return { ...values, names, rounds }
 }
 
 /** Measures all methods one after another in each round, so that a busy moment affects all of them. */

@@ -3,14 +3,18 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import process from 'node:process'
 import type { Client } from '@temporalio/client'
+import { preparePostgres } from '../audit/record/postgres.ts'
 import { onlyServer, startWorkerProcess } from '../cli/worker-process.ts'
 import { openConnection } from '../client/connection.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startHostsLab } from '../lab/hosts/lab.ts'
 import { packageRoot } from '../lab/layout.ts'
+import type { PostgresServer } from '../lab/postgres.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
+import { findTemporalServer } from '../lab/programs/temporal-server-programs.ts'
 import { startTemporal } from '../lab/temporal.ts'
+import { startTemporalOnPostgres } from '../lab/temporal-postgres.ts'
 import { attributeNames } from '../worker/search-attributes.ts'
 import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
 import { processorMs } from './usage.ts'
@@ -41,6 +45,8 @@ export interface WorldOptions {
   readonly runbooks: readonly string[]
   /** After each run, prints how long each step took and how much processor time was used. */
   readonly profile: boolean
+  /** Uses the real Temporal server instead of the dev server, and keeps its data and the record in Postgres. */
+  readonly postgres: boolean
   readonly say: (line: string) => void
 }
 
@@ -50,7 +56,7 @@ export const command = join(packageRoot(), 'cli', 'bootstrap.mjs')
 /** The port at which every member tells its health without TLS. */
 export const healthPort = 2381
 
-export async function startWorld({ runbooks, profile, say }: WorldOptions): Promise<World> {
+export async function startWorld({ runbooks, profile, postgres, say }: WorldOptions): Promise<World> {
   const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
   const closers: (() => Promise<unknown>)[] = [
     async () => rmSync(directory, { recursive: true, force: true }),
@@ -69,13 +75,12 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
     closers.push(() => lab.stop())
     const finder = createBinaryFinder({ onProgress: say })
     const { path: binary } = await finder.temporal()
-    const temporal = await startTemporal({
-      binary,
-      logFile: join(directory, 'temporal.log'),
-      databaseFile: join(directory, 'temporal.db'),
-      searchAttributes: attributeNames,
-    })
+    const [logFile, databaseFile] = [join(directory, 'temporal.log'), join(directory, 'temporal.db')]
+    const temporal = postgres
+      ? await startTemporalOnPostgres(await findTemporalServer(say), logFile)
+      : await startTemporal({ binary, logFile, databaseFile, searchAttributes: attributeNames })
     closers.push(() => temporal.stop())
+    const record = 'postgres' in temporal && (await recordIn(temporal.postgres))
     const own = join(directory, 'runbooks')
     mkdirSync(own)
     for (const [at, text] of runbooks.entries()) writeFileSync(join(own, `${at}.yaml`), text)
@@ -84,7 +89,7 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
       address: temporal.address,
       inventory: lab.inventory,
       mark: { lab: `bench-${process.pid}` },
-      environment: { ...process.env, QUORATE_RUNBOOKS: own },
+      environment: { ...process.env, QUORATE_RUNBOOKS: own, ...record },
       say,
       signal: new AbortController().signal,
     })
@@ -143,6 +148,11 @@ export async function startWorld({ runbooks, profile, say }: WorldOptions): Prom
 }
 
 const TIMEOUT_MS = 5 * 60_000
+
+async function recordIn(postgres: PostgresServer): Promise<{ readonly QUORATE_AUDIT: string }> {
+  await preparePostgres(await postgres.createDatabase('record'), 'worker')
+  return { QUORATE_AUDIT: postgres.url('record', 'worker') }
+}
 
 /**
  * Lets this machine and each host connect to the hosts with SSH by their names, and keeps the connections open. Returns

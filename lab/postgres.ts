@@ -23,7 +23,8 @@ export function whyNoPostgres(): string | undefined {
     : undefined
 }
 
-export async function startPostgres(): Promise<PostgresServer> {
+/** With a port, which the caller has reserved, it listens on 127.0.0.1 too. */
+export async function startPostgres(port?: number): Promise<PostgresServer> {
   const bin = binDirectory()
   if (bin === undefined) throw new Error(whyNoPostgres())
   const directory = mkdtempSync(join(tmpdir(), 'quorate-postgres-'))
@@ -35,10 +36,11 @@ export async function startPostgres(): Promise<PostgresServer> {
     { ...owner, cwd: directory, encoding: 'utf8' },
   )
   if (created.status !== 0) throw new Error(`initdb failed: ${created.stderr}`)
+  const listening = port === undefined ? ['-h', ''] : ['-h', '127.0.0.1', '-p', String(port)]
   let server: ChildProcess
   const start = async (): Promise<void> => {
     let errors = ''
-    server = spawn(join(bin, 'postgres'), ['-D', data, '-k', directory, '-c', 'listen_addresses='], {
+    server = spawn(join(bin, 'postgres'), ['-D', data, '-k', directory, ...listening], {
       ...owner,
       cwd: directory,
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -55,7 +57,7 @@ export async function startPostgres(): Promise<PostgresServer> {
   }
   const endWithProcess = (): boolean => server.kill('SIGKILL')
   process.once('exit', endWithProcess)
-  const url = urlIn(directory)
+  const url = urlIn(directory, port)
   await start()
   return {
     url,
@@ -144,9 +146,9 @@ function ownerOf(directory: string): { readonly uid?: number; readonly gid?: num
 }
 
 const urlIn =
-  (directory: string): PostgresServer['url'] =>
+  (directory: string, port?: number): PostgresServer['url'] =>
   (database, user = 'postgres') =>
-    `postgres://${user}@${encodeURIComponent(directory)}/${database}`
+    `postgres://${user}@${port === undefined ? encodeURIComponent(directory) : `127.0.0.1:${port}`}/${database}`
 
 const poolerProgram = (): string | undefined =>
   [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']

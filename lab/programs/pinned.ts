@@ -32,6 +32,10 @@ export const etcdDebianPackages = ['etcd-server', 'etcd-client'] as const
 
 export const temporalVersion = '1.9.1'
 
+/** The server that companies run, and the version of Go that builds it. Its go.mod names the oldest that can. */
+export const temporalServerVersion = '1.32.4'
+export const temporalServerGo = '1.27.3'
+
 export const temporalTestServerVersion = '1.40.0'
 
 /** kubelet, kubeadm and kube-apiserver of the hosts lab. */
