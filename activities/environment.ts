@@ -3,6 +3,7 @@ import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { cached } from '../dsl/util/cached.ts'
 import { type Allowed, allowedAddresses } from './common/http/allowed.ts'
 import { createHttp } from './common/http/client.ts'
+import type { SharedInventory } from './engine/action/action.ts'
 import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
 import { type EtcdEnvironment, ownHostsOf } from './etcd/client/environment.ts'
@@ -13,6 +14,7 @@ import { createHosts, type Hosts, type HostsOptions } from './host/ssh/hosts.ts'
 export interface EnvironmentOptions {
   /** Reads the inventory. Throws `InputError` if it is invalid. */
   readonly loadInventory: () => Promise<Inventory>
+  readonly shared?: SharedInventory
   readonly record: RecordPort
   readonly recordWaitMs?: number
   readonly ssh?: HostsOptions
@@ -39,6 +41,7 @@ export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment 
   const etcd = createEtcdPool(ownHostsOf({ inventory: loadInventory, hosts }))
   return {
     inventory: loadInventory,
+    shared: options.shared,
     record: redactedRecord(record),
     recordWaitMs,
     hosts,

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow, Verification } from '../audit/record/store.ts'
+import type { SealKey } from '../audit/verify/seal-key.ts'
 import type { VerifyOptions } from '../audit/verify/verify.ts'
 import { type FlagSpec, type Invocation, UsageError } from './command.ts'
 import { exitCodes } from './exit-codes.ts'
@@ -18,13 +19,21 @@ export const recordFlag: Readonly<Record<string, FlagSpec>> = {
   },
 }
 
+/** What names the record of a command. */
+export type RecordChoice = Pick<Invocation, 'environment'> & Partial<Pick<Invocation, 'flags'>>
+
+/** True if a record is named, or the local worker has one. */
+export const hasRecord = ({ flags, environment }: RecordChoice): boolean =>
+  (flags?.text('record') ?? setting(environment, 'QUORATE_AUDIT')) !== undefined ||
+  existsSync(recordPlace(undefined, environment))
+
 /** Opens the record for one command. It is read-only unless `write` is set. */
 export async function withRecord<Answer>(
-  { flags, environment }: Pick<Invocation, 'flags' | 'environment'>,
+  { flags, environment }: RecordChoice,
   use: (store: Archive) => Promise<Answer>,
   { write = false } = {},
 ): Promise<Answer> {
-  const place = recordPlace(flags.text('record'), environment)
+  const place = recordPlace(flags?.text('record'), environment)
   if (!isDatabase(place) && !existsSync(place))
     throw new UsageError(
       `There is no record at ${place}. A worker creates it when it starts. Use --record or QUORATE_AUDIT for another place.`,
@@ -54,11 +63,17 @@ const localRecord = (environment: NodeJS.ProcessEnv): string => join(stateDirect
  * Returns the file of the key that seals the record: `$QUORATE_AUDIT_KEY`, else `seal.pem` beside the record. For a
  * record in Postgres the key is in the state directory.
  */
-export function sealKeyFile({ flags, environment }: Pick<Invocation, 'flags' | 'environment'>): string {
+function sealKeyFile({ flags, environment }: Pick<Invocation, 'flags' | 'environment'>): string {
   const own = setting(environment, 'QUORATE_AUDIT_KEY')
   if (own !== undefined) return resolve(own)
   const place = recordPlace(flags.text('record'), environment)
   return join(isDatabase(place) ? localRecord(environment) : dirname(place), 'seal.pem')
+}
+
+/** Opens the key that seals the record. Throws `StoreError` if the record names another one. */
+export async function sealKeyOf(store: Archive, invocation: Invocation): Promise<SealKey> {
+  const { openRecordKey } = await import('../audit/verify/record-key.ts')
+  return openRecordKey(store, sealKeyFile(invocation), invocation.terminal.err)
 }
 
 /**

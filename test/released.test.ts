@@ -47,6 +47,8 @@ test('a record can be verified, extended and sealed', async () => {
   const blob = await store.blob(printed.at(-1)?.blob ?? '')
   expect(Buffer.from(blob ?? []).toString()).toBe('a line\n'.repeat(200))
 
+  await store.notes.add('inventory', 'a note')
+  expect(await store.notes.read('inventory')).toEqual([{ n: 1, text: 'a note' }])
   await record(store, { run: 'new' })
   await seal(store, 'new', key)
   expect(await verify(store, { trusted: [key.publicKey] })).toMatchObject({ ok: true, wrong: [] })
@@ -59,6 +61,12 @@ test('a record can be verified, extended and sealed', async () => {
   const copy = openFile(file('record.db'))
   expect(copy.prepare('select count(distinct run) from events').pluck().get()).toBe(3)
   copy.close()
+})
+
+test('a record has no changes of the inventory, also for a reader', async () => {
+  const store = openSqliteStore(file('record.db'), { readOnly: true })
+  expect(await store.notes.read('inventory')).toEqual([])
+  await store.close()
 })
 
 test('a bundle can be verified', async () => {

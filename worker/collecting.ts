@@ -2,41 +2,34 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@temporalio/client'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import { openAnchors } from '../audit/verify/anchor.ts'
-import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow } from '../audit/record/store.ts'
 import { type Collector, createCollector } from '../audit/collect/collector.ts'
 import { checkRetention } from '../audit/collect/retention.ts'
 import { readRecovery } from '../audit/report/build.ts'
 import { createSealing, type Sealing } from '../audit/collect/sealing.ts'
-import { openSealKey, type SealKey } from '../audit/verify/seal-key.ts'
 import { announceTerminated } from './announce-terminated.ts'
 import type { Configuration } from './configuration.ts'
 import { keepCollecting } from './keep-collecting.ts'
+import type { OpenRecord } from './open-record.ts'
 
 export interface Collecting {
   /** Waits for the current pass, and adds runs that ended a moment ago. */
   close(): Promise<void>
 }
 
-/**
- * Adds ended runs to the record in the background. Throws `StoreError` for invalid anchors or an invalid key. With
- * `breakGlass`, the key is opened later, so it does not stop the worker. `archive` may throw while the record is down.
- */
+/** Adds ended runs to the record in the background. Throws `StoreError` for invalid anchors. */
 export function startCollecting(
-  { temporal: { namespace }, taskQueue, auditKey, anchors, breakGlass, notify }: Configuration,
+  { temporal: { namespace }, taskQueue, anchors, notify }: Configuration,
   client: Client,
-  archive: () => Promise<Archive>,
+  { archive, key }: Pick<OpenRecord, 'archive' | 'key'>,
   { say, onEnded }: { readonly say: (line: string) => void; readonly onEnded: (run: RunRow) => void },
 ): Collecting {
-  let sealKey: SealKey | undefined
-  const key = (): SealKey => (sealKey ??= openSealKey(auditKey))
-  if (breakGlass === undefined) key()
   const places = openAnchors(anchors)
   let opened: { readonly collector: Collector; readonly sealing: Sealing } | undefined
   const parts = async () => {
-    const store = await archive()
+    const [store, sealKey] = [await archive(), await key()]
     if (opened) return opened
-    const sealing = createSealing(store, key(), places)
+    const sealing = createSealing(store, sealKey, places)
     const { seal } = sealing
     opened = {
       sealing,

@@ -11,24 +11,37 @@ import { printProblems } from '../dsl/yaml/print.ts'
 import { filesOfDirectory, readChanged, type ReadFile } from './inventory-files.ts'
 import { unreadableFile } from './settings-file.ts'
 
+/** An inventory as its files have it. It stays the same object while they stay the same. */
+export interface InventoryFiles {
+  readonly isDirectory: boolean
+  readonly texts: readonly InventoryText[]
+  readonly inventory: Inventory
+}
+
 interface Known {
   readonly files: ReadonlyMap<string, ReadFile>
-  readonly inventory: Promise<Inventory>
+  readonly loaded: Promise<InventoryFiles>
 }
 
 /** The last inventory at each path, or its problems. Each step asks for the inventory, and it rarely changes. */
 const cache = new Map<string, Known>()
 
-/** Returns the current inventory in a file or directory. Throws `InputError` if it is missing, or with its problems. */
-export async function loadInventory(path: string): Promise<Inventory> {
+/** Returns the inventory in a file or directory, without the changes that the record keeps. Throws as `loadInventoryFiles`. */
+export const loadInventory = async (path: string): Promise<Inventory> =>
+  (await loadInventoryFiles(path)).inventory
+
+/** Throws `InputError` if the inventory is missing, or with its problems. */
+export async function loadInventoryFiles(path: string): Promise<InventoryFiles> {
   const known = cache.get(path)
   const { isDirectory, files } = currentFiles(path, known)
   const texts = [...files.values()].map(({ content }) => content)
   const isSame =
     known?.files.size === files.size && texts.every((one) => known.files.get(one.file)?.content === one)
-  const inventory = isSame ? known.inventory : parsed(path, isDirectory, texts)
-  cache.set(path, { files, inventory })
-  return inventory
+  const loaded = isSame
+    ? known.loaded
+    : parseInventory(path, isDirectory, texts).then((inventory) => ({ isDirectory, texts, inventory }))
+  cache.set(path, { files, loaded })
+  return loaded
 }
 
 function currentFiles(path: string, known: Known | undefined) {
@@ -44,7 +57,8 @@ function currentFiles(path: string, known: Known | undefined) {
   }
 }
 
-async function parsed(
+/** Throws `InputError` with the problems of the texts. */
+export async function parseInventory(
   path: string,
   isDirectory: boolean,
   texts: readonly InventoryText[],

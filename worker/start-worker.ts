@@ -20,6 +20,7 @@ import { startCollecting } from './collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './configuration.ts'
 import { ownLocks } from './holder.ts'
 import { loadInventory } from './inventory.ts'
+import { shareInventory } from './inventory-shared.ts'
 import { learnChannels, learnInventory } from './known-secrets.ts'
 import { Marks } from './marks.ts'
 import { type OpenRecord, openRecord } from './open-record.ts'
@@ -101,7 +102,6 @@ async function serve(
   const {
     temporal,
     taskQueue,
-    inventory,
     runbooks,
     heartbeatTimeoutMs,
     uiUrl = '',
@@ -113,9 +113,11 @@ async function serve(
   own.problems.forEach(say)
   own.warnings.forEach(say)
   const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
+  const current = shareInventory({ ...configuration, archive: () => record.archive(), say })
   const plain = createEnvironment({
     kinds,
-    loadInventory: async () => learnInventory(await loadInventory(inventory)),
+    loadInventory: async () => learnInventory(await current.load()),
+    shared: current,
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
@@ -178,7 +180,7 @@ async function serve(
     archive: () => record.archive(),
     inventory: () => environment.inventory(),
   })
-  const collecting = startCollecting(configuration, client, () => record.archive(), {
+  const collecting = startCollecting(configuration, client, record, {
     say,
     onEnded: (row) => logRunEnd(row, log),
   })

@@ -9,12 +9,12 @@ import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { readText } from '../common/text-file.ts'
 import { turns } from '../common/turns.ts'
-import { canReplace } from './writable.ts'
+import { canChange, copyOf, isToWrite } from './writable.ts'
 
 export const editedInventory = z.strictObject({
   file: z.string().describe('The inventory file; in a directory, the first file that was changed'),
-  changed: z.boolean().describe('The file was changed'),
-  before: z.string().describe('Path of the former file; "" if nothing was changed'),
+  changed: z.boolean().describe('The inventory was changed, in the file or in the record'),
+  before: z.string().describe('Path of the former file; "" if no file was changed'),
 })
 
 /** The files of an inventory's directory that an edit concerns. */
@@ -41,7 +41,10 @@ interface OfCluster {
 /** Runs on two clusters may change the same file. */
 const inTurn = turns()
 
-/** Changes the inventory. Keeps each file as it was before the run's first change. */
+/**
+ * Changes the inventory: in the record for all workers, and in the files that this worker can write. Keeps each of those as it
+ * was before the run's first change.
+ */
 export function editInventory<Input extends OfCluster>(
   edit: InventoryEdit<Input>,
   input: Input,
@@ -50,39 +53,62 @@ export function editInventory<Input extends OfCluster>(
   return inTurn(async () => {
     const planned = await plannedTexts(edit, input, context)
     if ('why' in planned) throw new RefusedError(planned.why, { precondition: 'inventory-editable' })
-    const copyOf = (file: string) => `${file}.quorate-${context.run.key}`
-    for (const { file, text } of planned.changes) await context.files.replace(file, text, copyOf(file))
-    const [first] = planned.changes
-    if (first === undefined) return { file: planned.file, changed: false, before: '' }
-    return { file: first.file, changed: true, before: copyOf(first.file) }
+    const { before, edited, changes } = planned
+    const { files, run } = context
+    // A file may also lack what an earlier attempt or another worker has kept.
+    const writes: InventoryText[] = []
+    for (const one of edited)
+      if (one.text !== (await readText(one.file)) && (await isToWrite(one.file, context))) writes.push(one)
+    if (changes.length > 0) {
+      const isWritten = changes.every((one) => writes.includes(one))
+      const after = before.map((one) => changes.find(({ file }) => file === one.file) ?? one)
+      const about = { cluster: input.cluster, run: run.id, says: edit.fact(input) }
+      await files.shared?.keep({ ...about, before, after, isWritten })
+    }
+    for (const { file, text } of writes) await files.replace(file, text, await copyOf(file, context))
+    if (writes.length > 0) await files.shared?.noteWritten(run.id)
+    const [first] = writes
+    if (first !== undefined)
+      return { file: first.file, changed: true, before: await copyOf(first.file, context) }
+    return { file: changes[0]?.file ?? planned.file, changed: changes.length > 0, before: '' }
   })
 }
 
+interface PlannedTexts {
+  readonly before: readonly InventoryText[]
+  /** The files that the edit is about, after it. */
+  readonly edited: readonly InventoryText[]
+  /** Those of them that it changes. */
+  readonly changes: readonly InventoryText[]
+}
+
 /** `file` is the first file that the edit is about. */
-type Planned = { readonly file: string } & (
-  { readonly changes: readonly InventoryText[] } | { readonly why: string }
-)
+type Planned = { readonly file: string } & (PlannedTexts | { readonly why: string })
 
 async function plannedTexts<Input extends OfCluster>(
   edit: InventoryEdit<Input>,
   input: Input,
-  { inventory }: ActionContext,
+  { inventory, files }: ActionContext,
 ): Promise<Planned> {
   const { writes, reads } = filesOf(edit, input, inventory)
-  const texts = await Promise.all(
-    [...new Set([...writes, ...reads])].map(async (file) => ({ file, text: await readText(file) })),
-  )
-  const changes: InventoryText[] = []
-  for (const { file, text } of texts.filter((one) => writes.includes(one.file))) {
+  const names = [...new Set([...writes, ...reads])]
+  const before =
+    (await files.shared?.texts()) ??
+    (await Promise.all(names.map(async (file) => ({ file, text: await readText(file) }))))
+  const texts = names.flatMap((name) => before.filter(({ file }) => file === name))
+  const edited: InventoryText[] = []
+  for (const one of texts.filter(({ file }) => writes.includes(file))) {
+    const { file, text } = one
     const others = texts.flatMap((other) => (other.file === file ? [] : [other.text]))
-    const edited = edit.change(text, input, others)
-    if (!edited.ok) {
-      const why = `${file} cannot be changed: ${edited.message}. Correct the file, or note by hand that ${edit.fact(input)}.`
+    const result = edit.change(text, input, others)
+    if (!result.ok) {
+      const why = `${file} cannot be changed: ${result.message}. Correct the file, or note by hand that ${edit.fact(input)}.`
       return { file, why }
     }
-    if (edited.text !== text) changes.push({ file, text: edited.text })
+    edited.push(result.text === text ? one : { file, text: result.text })
   }
-  return { file: writes[0] ?? inventory.file, changes }
+  const changes = edited.filter((one) => !texts.includes(one))
+  return { file: writes[0] ?? inventory.file, before, edited, changes }
 }
 
 function filesOf<Input extends OfCluster>(edit: InventoryEdit<Input>, input: Input, inventory: Inventory) {
@@ -107,12 +133,12 @@ export function editPreconditions<Input extends OfCluster>(
   return [
     {
       name: 'inventory-writable',
-      requires: 'The worker can replace the inventory file, unless the file needs no change.',
+      requires: 'The worker can replace the inventory file, or the record can keep the change.',
       inputs,
       check: async (input, context) => {
         const planned = await plannedTexts(edit, input, context)
         for (const { file } of 'changes' in planned ? planned.changes : [planned]) {
-          const answer = await canReplace(file)
+          const answer = await canChange(file, context)
           if (answer !== yes) return answer
         }
         return yes

@@ -1,16 +1,34 @@
 import { constants } from 'node:fs'
-import { access, readFile, realpath, stat, statfs } from 'node:fs/promises'
+import { access, lstat, realpath, stat, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { errorCodeOf } from '../../dsl/util/text.ts'
 import { type Answer, no, unknown, yes } from '../common/answer.ts'
+import type { ActionContext } from '../engine/action/action.ts'
 
-/**
- * Answers whether the worker can replace a file as `WorkerFiles.replace` does: with a copy and a new file beside it, and a
- * rename. Changes nothing.
- */
-export async function canReplace(file: string): Promise<Answer> {
+/** Where a run keeps a file as it was before: beside the file, or beside the target of a link. */
+export async function copyOf(file: string, { run }: ActionContext): Promise<string> {
+  return `${(await lstat(file)).isSymbolicLink() ? await realpath(file) : file}.quorate-${run.key}`
+}
+
+/** Answers whether the worker can change a file, or else keep the change in the record. Changes nothing. */
+export async function canChange(file: string, { files }: ActionContext): Promise<Answer> {
+  const replacing = await canReplace(file)
+  if (replacing.is === 'yes' || files.shared === undefined) return replacing
+  const keeping = await files.shared.canKeep()
+  if (keeping.is === 'yes') return yes
+  return { is: keeping.is, why: `${replacing.why} The record cannot keep the change instead: ${keeping.why}` }
+}
+
+/** True if a change goes into the file. Root could write a file without any write permission, which nobody means. */
+export async function isToWrite(file: string, { files }: ActionContext): Promise<boolean> {
+  if ((await canReplace(file)) !== yes) return false
+  return ((await stat(file)).mode & 0o222) !== 0 || (await files.shared?.canKeep()) !== yes
+}
+
+/** Answers whether `WorkerFiles.replace` can work: it puts a copy and a new file beside the file. */
+async function canReplace(file: string): Promise<Answer> {
   try {
-    const why = await obstacle(file)
+    const why = await obstacle(await realpath(file))
     return why === undefined
       ? yes
       : no(
@@ -28,17 +46,11 @@ async function obstacle(file: string): Promise<string | undefined> {
   const directory = dirname(file)
   const denied = (await whyDenied(directory, 'its directory')) ?? (await whyDenied(file, 'the file'))
   if (denied !== undefined) return denied
-  const [own, parent, space] = await Promise.all([stat(file), stat(directory), statfs(directory)])
-  const user = process.getuid?.() ?? 0
-  if ((parent.mode & sticky) !== 0 && ![0, own.uid, parent.uid].includes(user))
-    return 'only its owner may replace a file in that directory'
-  if (await isMountPoint(await realpath(file))) return 'the file itself is a mount point'
-  const blocks = user === 0 ? space.bfree : space.bavail
+  const [own, space] = await Promise.all([stat(file), statfs(directory)])
+  const blocks = (process.getuid?.() ?? 0) === 0 ? space.bfree : space.bavail
   const isFull = space.blocks > 0 && blocks < 2 * Math.ceil((own.size + 1024) / space.bsize)
   return isFull ? 'its file system is full' : undefined
 }
-
-const sticky = 0o1000
 
 async function whyDenied(path: string, what: string): Promise<string | undefined> {
   try {
@@ -50,13 +62,4 @@ async function whyDenied(path: string, what: string): Promise<string | undefined
     if (code === 'EACCES' || code === 'EPERM') return `${what} is read-only`
     throw error
   }
-}
-
-/** A file that is mounted into a container cannot be renamed over. Source: rename(2), EBUSY; proc_pid_mountinfo(5). */
-async function isMountPoint(path: string): Promise<boolean> {
-  if (process.platform !== 'linux') return false
-  const lines = (await readFile('/proc/self/mountinfo', 'utf8')).split('\n')
-  const unescaped = (text = '') =>
-    text.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
-  return lines.some((line) => unescaped(line.split(' ')[4]) === path)
 }

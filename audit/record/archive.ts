@@ -1,3 +1,4 @@
+import type { Notes } from './notes.ts'
 import type { Row } from './sql.ts'
 import type { Checkpoint, Store, StoredCheckpoint } from './store.ts'
 
@@ -5,6 +6,9 @@ import type { Checkpoint, Store, StoredCheckpoint } from './store.ts'
 export interface Archive extends Store, RawRecord {
   /** The record's name in messages. */
   readonly name: string
+  /** Several machines can reach it. */
+  readonly isShared: boolean
+  readonly notes: Notes
   /**
    * Adds the next checkpoint to the chain over all runs. `make` returns a checkpoint about `run`, or undefined when none
    * is needed. Other processes that add checkpoints wait meanwhile. A checkpoint of the kind `removed` also deletes the

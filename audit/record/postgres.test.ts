@@ -8,6 +8,7 @@ import type { Archive } from './archive.ts'
 import { openPostgresStore, preparePostgres } from './postgres.ts'
 import { hold, release, removeRuns } from '../verify/retention.ts'
 import { seal } from '../verify/seal.ts'
+import { nameSealKey, openRecordKey } from '../verify/record-key.ts'
 import { openSealKey, type SealKey } from '../verify/seal-key.ts'
 import { verify } from '../verify/verify.ts'
 
@@ -124,6 +125,31 @@ describeHere('the record in Postgres', () => {
       await preparePostgres(owner, 'Worker "two"')
       await preparePostgres(owner, 'worker')
       expect(await all(store.events('r1'))).toHaveLength(6)
+    })
+
+    test('a database without notes, as version 0.2.0 prepared it, opens, and gets them for all its roles', async () => {
+      await query(owner, 'drop table quorate_audit.notes')
+      const earlier = await openPostgresStore(worker)
+      expect([await earlier.notes.isReady(), await earlier.notes.read('inventory')]).toEqual([false, []])
+      await expect(earlier.notes.add('inventory', 'a')).rejects.toThrow('`quorate audit prepare` again')
+      await preparePostgres(owner, 'another')
+      await Promise.all([earlier, store, earlier].map(({ notes }) => notes.add('inventory', 'a')))
+      expect((await earlier.notes.read('inventory', 2)).map(({ n }) => n)).toEqual([2, 3])
+      await expect(query(owner, 'delete from quorate_audit.notes')).rejects.toThrow('never changed')
+      await earlier.close()
+    })
+
+    test('a record that names its key takes no other, and one that names none warns', async () => {
+      const said: string[] = []
+      const open = (name: string) => openRecordKey(store, join(directory, name), (line) => said.push(line))
+      const other = await open('other.pem')
+      await nameSealKey(store, key)
+      expect((await open('seal.pem')).fingerprint).toBe(key.fingerprint)
+      await expect(open('other.pem')).rejects.toThrow(`is the key ${other.fingerprint}`)
+      await expect(open('none.pem')).rejects.toThrow('none.pem does not exist')
+      await nameSealKey(store, other)
+      await open('other.pem')
+      expect(said).toEqual([expect.stringContaining('each machine signs with its own')])
     })
 
     test('a read-only store refuses writes', async () => {

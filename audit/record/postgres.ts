@@ -2,7 +2,7 @@ import pg from 'pg'
 import type { Archive } from './archive.ts'
 import { sha256 } from './chain.ts'
 import { type AdviceByCode, capitalized, messageOf, storeError } from './failure.ts'
-import { schema, schemaComment, schemaName } from './postgres-schema.ts'
+import { notesSchema, schema, schemaComment, schemaName } from './postgres-schema.ts'
 import { isPooled, settingsOfConnection, settingsOfTransaction, STATEMENT_MS } from './postgres-settings.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
@@ -69,6 +69,8 @@ export async function preparePostgres(adminUrl: string, role: string): Promise<v
     await client.query(`select pg_advisory_xact_lock(hashtextextended('${schemaName}', 0))`)
     const there = await client.query('select 1 from pg_namespace where nspname = $1', [schemaName])
     if (there.rowCount === 0) await client.query(schema)
+    const notes = await client.query(numbered(tableQuery), [schemaName, 'notes'])
+    if (notes.rowCount === 0) await client.query(notesSchema)
     const known = await client.query('select 1 from pg_roles where rolname = $1', [role])
     if (known.rowCount === 0) await client.query(`create role ${quoted} login`)
     await client.query(`grant usage on schema ${schemaName} to ${quoted}`)
@@ -80,6 +82,16 @@ export async function preparePostgres(adminUrl: string, role: string): Promise<v
     await client.end().catch(() => undefined)
   }
 }
+
+const tableQuery = 'select 1 from pg_tables where schemaname = ? and tablename = ?'
+
+/** The parts that a database and its snapshot have in common. */
+const reading = (name: string, read: Database['read']) => ({
+  name,
+  isShared: true,
+  read,
+  hasTable: async (table: string) => (await read(tableQuery, [schemaName, table])).length > 0,
+})
 
 async function checkVersion({ name, read }: Database): Promise<void> {
   const [row] = await read(
@@ -133,11 +145,11 @@ function postgresDatabase({ name, pool, settings }: Connections): Database {
     }
   }
   return {
-    name,
-    read: (sql, values) =>
+    ...reading(name, (sql, values) =>
       settings === undefined
         ? rowsOf(name, pool, sql, values)
         : transaction('', (client) => rowsOf(name, client, sql, values)),
+    ),
     write: (locks, steps) => {
       // Taking the locks in a fixed order prevents deadlocks.
       const taken = [...new Set(locks)]
@@ -176,8 +188,7 @@ async function rowsOf(
 
 function snapshotDatabase(client: pg.PoolClient, name: string): Database {
   const database: Database = {
-    name,
-    read: (sql, values) => rowsOf(name, client, sql, values),
+    ...reading(name, (sql, values) => rowsOf(name, client, sql, values)),
     write: () => Promise.reject(new StoreError(`${capitalized(name)} was opened read-only.`)),
     snapshot: async () => database,
     // Destroys the connection, because its transaction is still open.

@@ -2,6 +2,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
+import { createNotes } from './notes.ts'
 import { runsPage } from './runs.ts'
 import { type Database, parseStored, type Row, statement, text, type Value } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
@@ -26,6 +27,8 @@ export function createSqlStore(database: Database): Archive {
 
   return {
     name: database.name,
+    isShared: database.isShared,
+    notes: createNotes(database),
     append: async (events) => {
       if (events.length > 0) await group.add(events)
     },

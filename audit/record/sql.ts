@@ -20,8 +20,11 @@ export type Steps<Result> = Generator<Statement, Result, readonly Row[]>
 export interface Database {
   /** The record's name in messages, such as `the record in /var/lib/quorate/audit.db`. */
   readonly name: string
+  /** Several machines can reach it. */
+  readonly isShared: boolean
   /** Runs a query outside any transaction. */
   read(sql: string, values?: readonly Value[]): Promise<readonly Row[]>
+  hasTable(table: string): Promise<boolean>
   /**
    * Runs a transaction and resolves once it is durable. Transactions that share a lock name wait for each other, in any
    * process. In SQLite all writers wait for each other anyway.

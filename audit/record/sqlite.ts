@@ -6,7 +6,7 @@ import type { Archive } from './archive.ts'
 import { type AdviceByCode, capitalized, codeOf, storeError } from './failure.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
-import { applicationId, schema, schemaVersion } from './sqlite-schema.ts'
+import { applicationId, notesSchema, schema, schemaVersion } from './sqlite-schema.ts'
 import { StoreError } from './store.ts'
 
 /**
@@ -75,10 +75,12 @@ const hasTables = (connection: Connection): boolean =>
   connection.prepare('select 1 from sqlite_master').get() !== undefined
 
 function makeSchema(connection: Connection): void {
-  if (hasTables(connection)) return
-  connection.exec(schema)
-  connection.pragma(`application_id = ${applicationId}`)
-  connection.pragma(`user_version = ${schemaVersion}`)
+  if (!hasTables(connection)) {
+    connection.exec(schema)
+    connection.pragma(`application_id = ${applicationId}`)
+    connection.pragma(`user_version = ${schemaVersion}`)
+  }
+  connection.exec(notesSchema)
 }
 
 interface Settings {
@@ -115,6 +117,9 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
   }
   return {
     name,
+    isShared: false,
+    hasTable: (table) =>
+      retryWhileBusy(() => run('select 1 from sqlite_master where name = ?', [table]).length > 0),
     read: (sql, values = []) => retryWhileBusy(() => run(sql, values)),
     write: (_locks, steps) =>
       retryWhileBusy(() => connection.transaction(() => runSteps(steps())).immediate()),

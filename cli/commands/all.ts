@@ -9,6 +9,7 @@ import { docs } from './docs.ts'
 import { doctor } from './doctor.ts'
 import { fleet } from './fleet.ts'
 import { helpCommand } from './help.ts'
+import { inventoryDiff, inventoryForget } from './inventory-changes.ts'
 import { inventoryCheck } from './inventory-check.ts'
 import { inventoryDiscover } from './inventory-discover.ts'
 import { labHosts } from './lab/hosts.ts'
@@ -58,6 +59,8 @@ export const commands: readonly Command[] = [
   orLocal('continues', cancel),
   inventoryDiscover,
   inventoryCheck,
+  orLocal('lists', inventoryDiff),
+  orLocal('lists', inventoryForget),
   ...labHosts,
   schema,
   docs,

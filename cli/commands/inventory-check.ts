@@ -3,22 +3,31 @@ import { actionDirectories } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
+import { recordFlag } from '../record.ts'
 import { wrapped } from '../view/terminal.ts'
 
 export const inventoryCheck: Command = {
   name: 'inventory check',
   usage: '[CLUSTER] [--inventory FILE]',
   summary: 'compare the inventory with the hosts and members',
-  details: `The command reads --inventory, QUORATE_INVENTORY, the inventory of a running \`quorate up\`, or inventory.yaml. It
-changes nothing. It says whether this machine reaches each member directly or through SSH. A cluster of another
+  details: `The command reads --inventory, QUORATE_INVENTORY, the inventory of a running \`quorate up\`, or inventory.yaml, and
+adds the changes that the record keeps. It changes nothing. It says whether this machine reaches each member directly or through SSH. A cluster of another
 kind is asked through the kind's action in QUORATE_ACTIONS, which runs with this shell's secrets. Exit code 1 means that
 something differs, 2 that the file is invalid.`,
-  flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' } },
+  flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' }, ...recordFlag },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
     const file = inventoryFile(flags.text('inventory'), environment)
-    const { loadInventory } = await import('../../worker/inventory.ts')
-    const inventory = await loadInventory(file)
+    const { seeInventory } = await import('../files/current-inventory.ts')
+    const seen = await seeInventory(file, { flags, environment })
+    const { inventory } = seen
+    const keptChanges = 'unknown' in seen ? null : seen.pending.length
+    if ('unknown' in seen)
+      terminal.err(`The files alone are checked. It is unknown what runs have changed. ${seen.unknown}`)
+    else if (keptChanges !== 0)
+      terminal.err(
+        `Changes that the files lack, and that are checked with them: ${keptChanges}. \`quorate inventory diff\` prints them.`,
+      )
     const clusters = chosen(inventory, positionals[0])
     const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
     const { checkOwnKind } = await import('../../activities/custom/check-kind.ts')
@@ -47,13 +56,13 @@ something differs, 2 that the file is invalid.`,
       ).flat()
       if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
       if (flags.on('json'))
-        terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes }, null, 2))
+        terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes, keptChanges }, null, 2))
       else if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no difference from ${file}.`)
       else {
         const { columns } = terminal.size()
-        for (const { where, expected, seen, hint } of differences) {
+        for (const { where, expected, seen: found, hint } of differences) {
           wrapped(
-            `${where}: expected ${expected}; ${hint === '' ? seen : `${seen.replace(/\.$/, '')}. ${hint}`}`,
+            `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`,
             columns,
           ).forEach((line) => terminal.out(line))
         }

@@ -11,7 +11,7 @@ import { loadOwn } from '../../worker/own-actions.ts'
 import { loadPolicy } from '../../worker/policy.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { loadInventory } from '../../worker/inventory.ts'
+import { seeInventory } from '../files/current-inventory.ts'
 import { asSaid, type DoctorCheck, type DoctorFinding, findingsOf } from './finding.ts'
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
@@ -63,7 +63,9 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
   const configuration = await tried('settings', 'problem', () => readConfiguration(environment))
   if (configuration) {
     learnSettings(environment, configuration)
-    const inventory = await tried('settings', 'problem', () => readInventory(configuration, findings))
+    const inventory = await tried('settings', 'problem', () =>
+      readInventory(configuration, environment, findings),
+    )
     const hosts = inventory && chosenHosts(inventory, asked.hosts)
     await tried('settings', 'problem', async () => findings.push(...(await checkFiles(configuration))))
     const channels = await tried('notices', 'problem', async () =>
@@ -99,15 +101,24 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
 
 async function readInventory(
   { inventory: file }: Configuration,
+  environment: NodeJS.ProcessEnv,
   findings: DoctorFinding[],
 ): Promise<Inventory> {
-  const inventory = await loadInventory(file)
+  // The check of the record reports one that does not answer.
+  const { inventory, ...kept } = await seeInventory(file, { environment })
   const { hosts, clusters } = inventory
   findings.push(
     settings.ok(
       `${file} is valid. Hosts: ${Object.keys(hosts).length}, clusters: ${Object.keys(clusters).length}.`,
     ),
   )
+  if ('pending' in kept && kept.pending.length > 0)
+    findings.push(
+      settings.warning(
+        `Changes of runs that ${file} lacks: ${kept.pending.length}.`,
+        'Commit what `quorate inventory diff` prints.',
+      ),
+    )
   return learnInventory(inventory)
 }
 

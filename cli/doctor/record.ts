@@ -2,9 +2,10 @@ import { accessSync, constants, existsSync, readdirSync, statfsSync } from 'node
 import { dirname, isAbsolute, join } from 'node:path'
 import { checkRetention } from '../../audit/collect/retention.ts'
 import type { Archive } from '../../audit/record/archive.ts'
+import { prepareAgain } from '../../audit/record/notes.ts'
 import { openStore } from '../../audit/record/open.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
-import { openSealKey } from '../../audit/verify/seal-key.ts'
+import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
@@ -34,7 +35,10 @@ export async function checkRecord(
       ...(isAbsolute(audit) ? checkFile(audit) : []),
       ...around,
       ...(connection ? await checkCollected(store, connection) : []),
-      checkSealKey(configuration),
+      ...(store.isShared && !(await store.notes.isReady())
+        ? [warning(prepareAgain(store.name), asSaid)]
+        : []),
+      await checkSealKey(store, configuration),
     ]
   } catch (error) {
     return [problem(messageOf(error), asSaid), ...around]
@@ -102,13 +106,14 @@ async function checkCollected(
   }
 }
 
-function checkSealKey({ auditKey }: Configuration): DoctorFinding {
+async function checkSealKey(store: Archive, { auditKey }: Configuration): Promise<DoctorFinding> {
   const keys = findingsOf('keys')
   if (!existsSync(auditKey))
     return keys.unknown(`This user sees no key for the seal at ${auditKey}.`, elsewhere)
   try {
-    openSealKey(auditKey)
-    return keys.ok(`${auditKey} seals the record.`)
+    let found = keys.ok(`${auditKey} seals the record.`)
+    await openRecordKey(store, auditKey, (text) => (found = keys.warning(text, asSaid)))
+    return found
   } catch (error) {
     return keys.problem(messageOf(error), asSaid)
   }

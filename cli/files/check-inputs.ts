@@ -53,6 +53,6 @@ async function localProgram(
 async function knownNames(environment: NodeJS.ProcessEnv): Promise<KnownNames | undefined> {
   const up = joinedUp(environment)
   if (up === undefined) return undefined
-  const { loadInventory } = await import('../../worker/inventory.ts')
-  return loadInventory(up.inventory)
+  const { inventoryIfKnown } = await import('./current-inventory.ts')
+  return inventoryIfKnown(up.inventory, environment)
 }

@@ -29,7 +29,9 @@ test.each<[string, string, string]>([
     '      scheme: http\n',
     '      scheme: http\n    workDir: /srv\n  h3: { address: h3.example }\n',
   ],
-  ['a list on several lines becomes one line', ':\n      - h3', ': [h3, h4]'],
+  ['a list on several lines grows by a line', '- h3', '- h3\n      - h4'],
+  ['a list on several lines that becomes empty', ':\n      - h3', ': []'],
+  ['several removed and added keys on one line', 'm1: h1, m2: h2', 'm3: h3'],
   ['a removed key', 'm1: h1, ', ''],
   [
     'a new cluster',

@@ -1,5 +1,5 @@
 import { canonicalText } from '../util/canonical.ts'
-import { isJsonMap, type Json, own, type Values } from '../util/json.ts'
+import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import { lineEnd, lineStart } from '../yaml/source.ts'
 import { blockYaml, flowYaml } from '../yaml/write-yaml.ts'
 import { entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
@@ -19,20 +19,49 @@ const same = (one: Json, other: Json): boolean => canonicalText(one) === canonic
 
 function editsTo(text: string, map: YamlNode, content: Values): readonly TextEdit[] {
   const entries = entriesOf(map)
+  const present = new Set(entries.map(({ key }) => key))
+  const added = Object.entries(content).filter(([key]) => !present.has(key))
+  const removed = entries.filter(({ key }) => own(content, key) === undefined).length
+  // These edits would compete for the commas.
+  if (isFlow(text, map) && removed > 0 && removed + added.length > 1)
+    return [{ range: map.range, text: flowYaml(content) }]
   const kept = entries.flatMap((entry): readonly TextEdit[] => {
     const value = own(content, entry.key)
     if (value === undefined) return withoutEntry(text, map, entry.key)
     if (same(toJson(entry.value), value)) return []
     const goesOn = entriesOf(entry.value).length > 0 && isJsonMap(value)
-    return goesOn ? editsTo(text, entry.value, value) : [replaced(text, entry, value)]
+    if (goesOn) return editsTo(text, entry.value, value)
+    return itemEdits(text, entry.value, value) ?? [replaced(text, entry, value)]
   })
-  const present = new Set(entries.map(({ key }) => key))
-  const added = Object.entries(content).filter(([key]) => !present.has(key))
   // Of several additions at one place, the last in the list comes first in the text.
   return added.length === 0 ? kept : [addition(text, map, Object.fromEntries(added)), ...kept]
 }
 
 const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
+
+/** Edits single words of a list, or adds and removes their lines. Undefined where the whole value must be replaced. */
+function itemEdits(text: string, list: YamlNode, value: Json): readonly TextEdit[] | undefined {
+  const items = itemsOf(list)
+  const last = items.at(-1)
+  if (last === undefined || !isJsonList(value) || value.length === 0) return undefined
+  if (items.some(({ kind }) => kind !== 'scalar')) return undefined
+  if (items.length === value.length)
+    return items.flatMap((item, at) =>
+      same(toJson(item), value[at] ?? null) ? [] : [{ range: item.range, text: flowYaml(value[at] ?? null) }],
+    )
+  const staying = items.filter((item) => value.includes(toJson(item)))
+  if (isFlow(text, list) || !same(staying.map(toJson), value.slice(0, staying.length))) return undefined
+  const dash = text.slice(lineStart(text, last.range.start), last.range.start)
+  const end = lineEnd(text, last.range.end)
+  const lines = value.slice(staying.length).map((word) => `\n${dash}${flowYaml(word)}`)
+  const removals = items
+    .filter((item) => !staying.includes(item))
+    .map(({ range }) => ({ start: lineStart(text, range.start) - 1, end: lineEnd(text, range.end) }))
+  return [
+    { range: { start: end, end }, text: lines.join('') },
+    ...removals.map((range) => ({ range, text: '' })),
+  ]
+}
 
 function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Json): TextEdit {
   const stays = isFlow(text, node) || (node.kind === 'scalar' && node.value !== null)

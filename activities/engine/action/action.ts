@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { ActionSpec, JsonSchema, PreconditionSpec } from '../../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { InventoryText } from '../../../dsl/inventory/inventory-parts.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
@@ -55,8 +56,32 @@ export interface ActionContext extends SystemClients {
 export type ExternalActivityCall = ElsewhereRequest & { readonly key: string }
 
 export interface WorkerFiles {
-  /** Replaces a file atomically. Copies the former one to `copy`, unless that exists already. */
+  /** Replaces the text of a file. Links, owner and mode stay. Copies the former file to `copy`, unless that exists. */
   replace(file: string, text: string, copy: string): Promise<void>
+  /** Missing outside of a worker. */
+  readonly shared?: SharedInventory | undefined
+}
+
+/** The changes of the inventory that the record keeps for all workers. */
+export interface SharedInventory {
+  /** Returns the files of the inventory with these changes. */
+  texts(): Promise<readonly InventoryText[]>
+  canKeep(): Promise<Answer>
+  keep(edit: SharedEdit): Promise<void>
+  /** Notes that the files have the changes of this run. Never throws. */
+  noteWritten(run: string): Promise<void>
+}
+
+export interface SharedEdit {
+  readonly cluster: string
+  readonly run: string
+  /** For people: "etcd-1 is on h4". */
+  readonly says: string
+  /** All files of the inventory. */
+  readonly before: readonly InventoryText[]
+  readonly after: readonly InventoryText[]
+  /** The files of this worker get the change too. */
+  readonly isWritten: boolean
 }
 
 export interface Progress {

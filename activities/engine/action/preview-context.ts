@@ -1,5 +1,5 @@
 import type { PlannedChange } from '../../../workflows/contract/plan.ts'
-import type { ExternalActivityCall, WorkerFiles } from './action.ts'
+import type { ExternalActivityCall, SharedInventory, WorkerFiles } from './action.ts'
 import type { LocalCommand } from '../../common/run-program.ts'
 import { SshHost } from '../../host/ssh/hosts.ts'
 import type { HttpRequest } from '../../common/http/client.ts'
@@ -84,9 +84,17 @@ function unknownOutput(): never {
   throw new Previewed('The output of a command is unknown before it runs.')
 }
 
-export function previewFiles(record: ChangeRecord): WorkerFiles {
+export function previewFiles(record: ChangeRecord, shared?: SharedInventory): WorkerFiles {
   return {
     replace: async (path) => record.note({ kind: 'file', path }),
+    shared: shared && {
+      ...shared,
+      async keep({ says, isWritten }) {
+        if (!isWritten)
+          record.note({ kind: 'call', host: 'the record', call: 'keep for the inventory', request: says })
+      },
+      noteWritten: async () => undefined,
+    },
   }
 }
 

@@ -208,6 +208,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
   const hostsAt = (name: string, at?: string) =>
     environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
   const scope = { attempt: attempt.id, repeated: attempt.number > 1, signal }
+  const { shared } = environment
   const recorded = commandObserver(record.recorder, action)
   const context: ActionContext = {
     run: request.run,
@@ -233,6 +234,13 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
       async replace(...given) {
         record.touch()
         await workerFiles.replace(...given)
+      },
+      shared: shared && {
+        ...shared,
+        async keep(edit) {
+          record.touch()
+          await shared.keep(edit)
+        },
       },
     },
     host: (name, at) => hostsAt(name, at).host(name, { ...scope, onCommand: withPrograms(at) }),

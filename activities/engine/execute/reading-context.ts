@@ -50,7 +50,7 @@ export async function createReadingContext(
     program: (program) => (program.reads ? runProgram(program, signal) : previewProgram(program, record)),
     callExternalActivity: async (call) => previewElsewhere(call, record),
     http: (asked) => (asked.reads ? environment.http(asked, signal) : previewHttp(asked, record)),
-    files: previewFiles(record),
+    files: previewFiles(record, environment.shared),
     host: (name, at) =>
       previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record),
     ...environment.system.previewClients(inventory, record),

@@ -14,7 +14,7 @@ import {
   editPreconditions,
   type InventoryEdit,
 } from '../../inventory/edit.ts'
-import { canReplace } from '../../inventory/writable.ts'
+import { canChange, copyOf, isToWrite } from '../../inventory/writable.ts'
 
 interface NewAddress {
   readonly cluster: string
@@ -47,18 +47,19 @@ export const inventoryAddress = defineAction({
     ...editPreconditions(newAddress, ['cluster', 'host', 'address']),
     {
       name: 'known-hosts-writable',
-      requires: 'The worker can replace the known_hosts file, if that lacks the new address.',
+      requires:
+        'The worker can replace the known_hosts file if that lacks the new address, or the record can keep the former address.',
       inputs: ['cluster', 'host', 'address'],
       check: async (input, context) => {
         const learnt = await withLearntKeys(input, context)
-        return learnt ? canReplace(learnt.file) : yes
+        return learnt ? canChange(learnt.file, context) : yes
       },
     },
   ],
   run: async (input, context) => {
     const learnt = await withLearntKeys(input, context)
-    if (learnt)
-      await context.files.replace(learnt.file, learnt.text, `${learnt.file}.quorate-${context.run.key}`)
+    if (learnt && (await isToWrite(learnt.file, context)))
+      await context.files.replace(learnt.file, learnt.text, await copyOf(learnt.file, context))
     return editInventory(newAddress, input, context)
   },
 })
@@ -70,10 +71,10 @@ export const inventoryAddress = defineAction({
 async function withLearntKeys({ cluster, host: name, address }: NewAddress, { inventory }: ActionContext) {
   const host = hostNamed(inventory, name)
   if (layoutOn(clusterNamed(inventory, cluster), name).address !== host.address) return undefined
-  const { port, knownHosts, openssh } = host.ssh
+  const { port, knownHosts, openssh, keyOf = host.address } = host.ssh
   if (openssh !== undefined && !existsSync(knownHosts)) return undefined
   const text = await readFile(knownHosts, 'utf8')
-  const [known, there] = [host.address, address].map((at) => knownKeys(text, at, port))
+  const [known, there] = [keyOf, address].map((at) => knownKeys(text, at, port))
   const missing = (known ?? []).filter(({ base64 }) => there?.every((key) => key.base64 !== base64))
   if (missing.length === 0) return undefined
   const lines = missing.map(({ type, base64 }) => `${knownHostName(address, port)} ${type} ${base64}\n`)

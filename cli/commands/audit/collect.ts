@@ -5,7 +5,7 @@ import type { Command, Invocation } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { recordFlag, sealKeyFile, withRecord } from '../../record.ts'
+import { recordFlag, sealKeyOf, withRecord } from '../../record.ts'
 import { wrapped } from '../../view/terminal.ts'
 
 export const collect: Command = {
@@ -54,14 +54,13 @@ interface Where extends Omit<CollectorOptions, 'seal' | 'clean'> {
 }
 
 async function collected(where: Where, invocation: Invocation) {
-  const [{ createCollector }, { createSealing }, { openSealKey }, { openAnchors }] = await Promise.all([
+  const [{ createCollector }, { createSealing }, { openAnchors }] = await Promise.all([
     import('../../../audit/collect/collector.ts'),
     import('../../../audit/collect/sealing.ts'),
-    import('../../../audit/verify/seal-key.ts'),
     import('../../../audit/verify/anchor.ts'),
   ])
   const anchors = openAnchors(invocation.environment['QUORATE_ANCHORS'] ?? '')
-  const { seal, publish } = createSealing(where.store, openSealKey(sealKeyFile(invocation)), anchors)
+  const { seal, publish } = createSealing(where.store, await sealKeyOf(where.store, invocation), anchors)
   const clean = await knownSecrets(invocation)
   const done = await createCollector({ ...where, seal, clean }).pass()
   return { ...done, anchors: await publish() }

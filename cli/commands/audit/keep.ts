@@ -3,7 +3,7 @@ import { type Command, type FlagSpec, type Invocation, UsageError } from '../../
 import { whoAsks } from '../../connection.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { durationOf } from '../../flag-values.ts'
-import { findRecorded, recordFlag, sealKeyFile, withRecord } from '../../record.ts'
+import { findRecorded, recordFlag, sealKeyOf, withRecord } from '../../record.ts'
 
 const reasonFlag: FlagSpec = { type: 'string', value: 'TEXT', help: 'the reason; it is signed and kept' }
 
@@ -35,8 +35,7 @@ async function change(invocation: Invocation, kind: 'hold' | 'release', result: 
     async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
       const retention = await import('../../../audit/verify/retention.ts')
-      const { openSealKey } = await import('../../../audit/verify/seal-key.ts')
-      const key = openSealKey(sealKeyFile(invocation))
+      const key = await sealKeyOf(store, invocation)
       const { checkpoint } = await retention[kind](store, run, key, { reason, by: whoAsks(environment) })
       terminal.out(flags.on('json') ? JSON.stringify(checkpoint) : `${workflow} ${result}`)
       return exitCodes.done
@@ -68,12 +67,11 @@ still works, and lists what was removed, when and by whom. Open runs and held ru
     if (reason === undefined && age === undefined) throw new UsageError('--run needs a --reason.')
     const write = flags.on('yes')
     const { removeRuns } = await import('../../../audit/verify/retention.ts')
-    const { openSealKey } = await import('../../../audit/verify/seal-key.ts')
     return withRecord(
       invocation,
       async (store) => {
         const runs = await Promise.all(names.map(async (name) => (await findRecorded(store, name)).run))
-        const done = await removeRuns(store, openSealKey(sealKeyFile(invocation)), {
+        const done = await removeRuns(store, await sealKeyOf(store, invocation), {
           what: age === undefined ? { runs } : { olderThanMs },
           reason: reason ?? `older than ${age}`,
           by: whoAsks(environment),

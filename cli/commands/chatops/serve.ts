@@ -94,8 +94,8 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
     async inventory() {
       const file = inventoryFile(undefined, environment)
       if (setting(environment, 'QUORATE_INVENTORY') === undefined && !existsSync(file)) return undefined
-      const { loadInventory } = await import('../../../worker/inventory.ts')
-      return loadInventory(file)
+      const { inventoryIfKnown } = await import('../../files/current-inventory.ts')
+      return inventoryIfKnown(file, environment)
     },
     async policy() {
       const { loadPolicy } = await import('../../../worker/policy.ts')

@@ -74,20 +74,14 @@ describeOnHosts('members with URLs of their own', () => {
     await sh('h2', `sed -i '/QUOTA/d' ${file}`)
   })
 
-  test('a read-only inventory ends a move before it has changed anything', async () => {
+  test('a move with a read-only inventory keeps schemes and ports, and gives the spare the version of the members', async () => {
     const { inventory } = world.lab
     execFileSync('mount', ['--bind', '-o', 'ro', inventory, inventory])
     try {
-      expect(await refusalOf('etcd-migrate-node', { member: 'etcd-1', to: 'h4' })).toMatch(
-        /worker cannot: its file system is read-only/,
-      )
+      await (await start('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '500ms' })).result()
     } finally {
       execFileSync('umount', [inventory])
     }
-  })
-
-  test('a move keeps schemes and ports, and gives the spare the version of the members', async () => {
-    await (await start('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '500ms' })).result()
     expect((await members()).get('etcd-1')?.urls).toEqual(urlsOn('h4', 2380, 7001))
     expect(await sh('h4', '/opt/etcd/current/etcd --version')).toContain(versionOf(world.lab, '3.6'))
   })

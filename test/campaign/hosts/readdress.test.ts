@@ -1,3 +1,5 @@
+import { chmodSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { failureMessage } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
@@ -26,7 +28,7 @@ describeOnHosts('etcd-readdress', () => {
     world.start('etcd-readdress', { cluster: 'demo', addresses: givenIn(world, net), soak: '1s', ...inputs })
   const ids = async () => (await membersNow(everywhere(world))).map(({ memberId }) => memberId).toSorted()
 
-  /** Checks that the members, the inventory and etcd's settings have the addresses of this network only. */
+  /** Checks that the members and etcd's settings have the addresses of this network only. */
   async function expectIn(net: Net): Promise<void> {
     const addresses = addressesIn(world, net)
     const access = { ...everywhere(world), endpoints: addresses.map((address) => `${address}:2379`) }
@@ -40,8 +42,12 @@ describeOnHosts('etcd-readdress', () => {
       const settings = await world.lab.readFile(host, '/etc/etcd/etcd.env')
       expect(settings).toContain(addresses[index])
       for (const address of former) expect(settings.split(/[^\d.]/)).not.toContain(address)
-      expect(inventoryText(world)).toContain(addresses[index])
     }
+  }
+
+  function setModes(mode: number): void {
+    for (const file of [world.lab.inventory, join(world.lab.directory, 'ssh', 'known_hosts')])
+      chmodSync(file, mode)
   }
 
   beforeAll(async () => {
@@ -57,8 +63,9 @@ describeOnHosts('etcd-readdress', () => {
     expect(await hostsFootprint(world)).toEqual(before)
   })
 
-  test('while both networks work, one member after another gets its new address', async () => {
-    const before = await ids()
+  test('while both networks work, one member after another gets its new address, also with read-only files', async () => {
+    const [before, text] = [await ids(), inventoryText(world)]
+    setModes(0o444)
     const certificates = await certificatesFor(world, first, second)
     const { result, lost, figures } = await whileWriting(everywhere(world), async () =>
       (await start(second, { certificates })).result(),
@@ -68,11 +75,14 @@ describeOnHosts('etcd-readdress', () => {
     expect(figures.longestGapMs).toBeLessThan(10_000)
     await leave(world, first, second)
     await expectIn(second)
-    expect(await ids()).toEqual(before)
+    expect([await ids(), inventoryText(world)]).toEqual([before, text])
+    const inspected = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
+    expect(inspected.outputs).toMatchObject({ problems: [], unknown: [] })
   })
 
   test('when the former network is gone, the members come back with all their data', async () => {
     const before = await ids()
+    setModes(0o644)
     const certificates = await certificatesFor(world, second, third)
     await receive(world, third)
     const { result, lost } = await whileWriting(everywhere(world), async (writer) => {
@@ -85,6 +95,7 @@ describeOnHosts('etcd-readdress', () => {
     expect(result.outputs).toMatchObject({ way: 'together' })
     expect(lost).toEqual([])
     await expectIn(third)
+    for (const address of addressesIn(world, third)) expect(inventoryText(world)).toContain(address)
     expect(await ids()).toEqual(before)
     for (const host of ['h1', 'h2', 'h3'])
       expect((await world.lab.run(host, ['sh', '-c', 'nft list tables; ip route'])).stdout).not.toMatch(
