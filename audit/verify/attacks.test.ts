@@ -134,11 +134,12 @@ describe('a change of any column is found', () => {
 
   test('the schema has these tables', () => {
     expect(new Set(columns.map(([table]) => table))).toEqual(
-      new Set(['events', 'blobs', 'uses', 'checkpoints']),
+      new Set(['events', 'blobs', 'uses', 'checkpoints', 'notes']),
     )
   })
 
-  test.each(columns)('%s.%s', async (table, column) => {
+  // Notes belong to no run, and no seal covers them. docs/record.md says so.
+  test.each(columns.filter(([table]) => table !== 'notes'))('%s.%s', async (table, column) => {
     const file = openFile(original)
     const rows = file.prepare(`select rowid as place, * from ${table}`).all()
     file.close()
