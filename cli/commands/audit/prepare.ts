@@ -31,7 +31,11 @@ QUORATE_AUDIT_KEY. Repeat the command to name another key too.`,
     await preparePostgres(url, role)
     if (key !== undefined) {
       const record = await openPostgresStore(url)
-      await nameSealKey(record, key).finally(() => record.close())
+      try {
+        await nameSealKey(record, key)
+      } finally {
+        await record.close()
+      }
     }
     terminal.out(
       flags.on('json')
