@@ -112,6 +112,19 @@ test.each([['forwarding', 'sshd'], ...relays])(
   30_000,
 )
 
+test('a proxy of ssh that is slower than the first question does not make a member unknown', async () => {
+  const a = hostNamed(lab.inventory, 'a')
+  const { user, port, identity, knownHosts } = a.ssh
+  const config = join(directory, 'slow-proxy')
+  const relay = "process.stdin.pipe(require('net').connect(%p, '%h')).pipe(process.stdout)"
+  writeFileSync(config, `ProxyCommand ${process.execPath} -e "setTimeout(() => ${relay}, 2500)"\n`)
+  const client = clientOf({
+    a: { ...a, ssh: { ...a.ssh, openssh: { config, user, port, identity, knownHosts } } },
+  })
+  expect(await client.endpoint('a').status()).toMatchObject({ version: expect.any(String) })
+  expect(client.endpoint('a').route()).toBe('forwarding')
+})
+
 test('a member that the worker reaches is asked directly', async () => {
   const a = clientOf({}).endpoint('a')
   await a.status()

@@ -13,6 +13,8 @@ export class ConnectionPool {
   readonly #connections = new Map<string, Promise<Connection>>()
   /** The hosts whose SSH server has greeted, and whose login is not over. */
   readonly #greeted = new Set<string>()
+  /** The hosts that have had a login, good or not. */
+  readonly #tried = new Set<string>()
   #closed = false
 
   constructor(inventory: Inventory, settings: ConnectSettings) {
@@ -30,12 +32,16 @@ export class ConnectionPool {
     return this.connection(name)
   }
 
-  /** Waits for a login that the host or its bastion has begun to answer. Returns false if there is none or it fails. */
+  /**
+   * Waits for a login that the host or its bastion has begun to answer. Returns false if there is none or it fails. `ssh`
+   * does not tell how far its proxy has got, so the first login through it is always waited for.
+   */
   async finishLogin(name: string): Promise<boolean> {
     const opening = this.#connections.get(name)
     if (opening === undefined) return false
-    const via = this.#inventory.hosts[name]?.ssh.via
-    if (!this.#greeted.has(name)) return via !== undefined && this.finishLogin(via)
+    const { via, openssh } = this.#inventory.hosts[name]?.ssh ?? {}
+    const isFirst = openssh !== undefined && !this.#tried.has(name)
+    if (!isFirst && !this.#greeted.has(name)) return via !== undefined && this.finishLogin(via)
     return opening.then(
       () => true,
       () => false,
@@ -74,6 +80,7 @@ export class ConnectionPool {
       return new Connection(host, await logIn(), logIn)
     } finally {
       over = true
+      this.#tried.add(host.name)
       this.#greeted.delete(host.name)
     }
   }
