@@ -234,7 +234,7 @@ async function stop(
 ): Promise<void> {
   const { local, terminal } = session
   const impatient = onInterrupt()
-  const waiting = 'The worker finishes what must not be left half done. Another Ctrl-C ends it at once.'
+  const waiting = 'The worker finishes what must not be left half done. Ctrl-C ends it at once.'
   const timer = setTimeout(terminal.err, 4000, waiting)
   try {
     const read = async () =>

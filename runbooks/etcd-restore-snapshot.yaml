@@ -149,7 +149,7 @@ steps:
         ${{ inputs.snapshotPath == '' ? steps.survey.rejected.join(' ') : '' }}
 
 
-        Every old member will be stopped and fenced, and its data kept. The restored members will run on
+        Every old member will be stopped and fenced, and its data kept. The restored members will be
         ${{ steps.plan.placement }}.
 
         Hosts that you confirm are off:

@@ -127,7 +127,7 @@ steps:
         **Writes that will be lost**: ${{ vars.loss.text }}
 
 
-        Identity: ${{ inputs.identity }}. The restored members will run on ${{ steps.plan.placement }}.
+        Identity: ${{ inputs.identity }}. The restored members will be ${{ steps.plan.placement }}.
 
         Hosts that you confirm are off:
         ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.

@@ -56,7 +56,10 @@ export class RecoveryCollector {
     return {
       wrong: statesOf(survey),
       unproven: (survey.verdict ?? (survey.hosts.every((host) => host.reachable) ? 'yes' : '')) !== 'yes',
-      stopped: { earliestMs: lastBackupMs(survey, atMs), latestMs: atMs },
+      stopped: {
+        earliestMs: lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), atMs),
+        latestMs: atMs,
+      },
       leaderLost: leaderLostIn(survey),
       resumed: { earliestMs: this.#downMs, latestMs: latestMs === Infinity ? undefined : latestMs },
       meanwhile:
@@ -154,9 +157,15 @@ function statesOf(survey: LostSurvey): Recovery['wrong'] {
   }))
 }
 
-/** A backup is taken only from a healthy member, so the cluster had a quorum then. */
-function lastBackupMs({ backups, clusterId }: LostSurvey, beforeMs: number): number | undefined {
-  const times = backups.filter((one) => one.clusterId === clusterId).map(({ takenAt }) => Date.parse(takenAt))
+/** A backup is taken only from a healthy member, so the cluster had a quorum then. The survey lacks a `named` one. */
+function lastBackupMs(
+  { backups, clusterId }: LostSurvey,
+  named: LostSurvey['backups'],
+  beforeMs: number,
+): number | undefined {
+  const times = [...backups, ...named]
+    .filter((one) => one.clusterId === clusterId)
+    .map(({ takenAt }) => Date.parse(takenAt))
   return numberIn(Math.max(...times.filter((ms) => ms <= beforeMs)))
 }
 

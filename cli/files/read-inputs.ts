@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { workersMachine } from '../../dsl/inventory/workers-machine.ts'
 import { type FlagSpec, type Invocation, UsageError } from '../command.ts'
@@ -30,6 +31,8 @@ export function readRunInputs({ flags, local, environment }: Invocation): Readon
     throw new UsageError(
       `--snapshot needs a worker on this machine: add --local. For a file on the machine of another worker, set the inputs snapshotHost=${workersMachine} and snapshotPath.`,
     )
+  if (file !== undefined && !existsSync(file))
+    throw new UsageError(`--snapshot: there is no file ${resolve(file)}.`)
   const snapshot =
     file === undefined ? [] : [`snapshotHost=${workersMachine}`, `snapshotPath=${resolve(file)}`]
   return readInputs([...flags.texts('input'), ...snapshot], flags.text('cluster'))

@@ -73,7 +73,9 @@ export function showEnd(terminal: Terminal, { file, differs, written, mode, clus
     return
   }
   const use = file === 'inventory.yaml' ? [] : [`  export QUORATE_INVENTORY=${argvText([file])}`]
-  const look = clusters.map((name) => `  quorate run etcd-inspect --cluster ${name}`)
+  const look = clusters.map(
+    (name) => `  quorate run etcd-inspect --cluster ${name}   # without a worker, add --local`,
+  )
   terminal.out(`\n${file} ${written ? 'is written' : 'says all of this already'}. Next:`)
   terminal.out([...use, '  quorate inventory check', ...look].join('\n'))
 }

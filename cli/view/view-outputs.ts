@@ -32,7 +32,7 @@ function rowLines(value: unknown): readonly string[] {
 /** Returns the next step that etcd-inspect advises, with its command in one piece. Other fields appear only in `--json`. */
 function fieldLines(value: unknown): readonly string[] {
   if (!isRecord(value) || !['command', 'kind', 'script'].every((key) => key in value)) return []
-  const shown = { ...value, text: value['kind'] === 'person' ? 'the first advice' : '' }
+  const shown = { ...value, text: value['kind'] === 'person' ? 'see the first line of the advice' : '' }
   return ['kind', 'host', 'text', 'command'].flatMap((key) => {
     const field: unknown = Reflect.get(shown, key)
     return typeof field === 'string' && field !== '' ? [`${key.padEnd(7)}  ${plainLine(field)}`] : []

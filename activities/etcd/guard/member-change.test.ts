@@ -249,28 +249,39 @@ campaignTest(
   90_000,
 )
 
-test('a frozen learner is not promoted, although etcd would do it', async () => {
-  const etcd = await started(3)
-  const added = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
-  join(etcd, 'd', added)
-  await eventually(async () => {
-    const { appliedIndex } = await seen(etcd).endpoint('d').status()
-    expect(appliedIndex).toBeGreaterThan(5)
-  })
-  await eventually(async () => expect((await members(etcd)).some(({ name }) => name === 'd')).toBe(true))
-  etcd.signal('d', 'SIGSTOP')
-  const promoting = act(etcd, 'etcd.member.promote', { member: 'd' })
-  const first = await Promise.race([promoting, new Promise((resolve) => setTimeout(resolve, 4000, 'waits'))])
-  expect(first).toBe('waits')
-  expect((await members(etcd)).find(({ name }) => name === 'd')).toMatchObject({ isLearner: true })
-  etcd.signal('d', 'SIGCONT')
-  expect(await promoting).toMatchObject({ promoted: true })
-}, 60_000)
+campaignTest(
+  'a frozen learner is not promoted, although etcd would do it',
+  async () => {
+    const etcd = await started(3)
+    const added = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
+    join(etcd, 'd', added)
+    await eventually(async () => {
+      const { appliedIndex } = await seen(etcd).endpoint('d').status()
+      expect(appliedIndex).toBeGreaterThan(5)
+    })
+    await eventually(async () => expect((await members(etcd)).some(({ name }) => name === 'd')).toBe(true))
+    etcd.signal('d', 'SIGSTOP')
+    const promoting = act(etcd, 'etcd.member.promote', { member: 'd' })
+    const first = await Promise.race([
+      promoting,
+      new Promise((resolve) => setTimeout(resolve, 4000, 'waits')),
+    ])
+    expect(first).toBe('waits')
+    expect((await members(etcd)).find(({ name }) => name === 'd')).toMatchObject({ isLearner: true })
+    etcd.signal('d', 'SIGCONT')
+    expect(await promoting).toMatchObject({ promoted: true })
+  },
+  60_000,
+)
 
-test('a learner is withdrawn by its ID, and only once', async () => {
-  const etcd = await started(3)
-  const { id = '' } = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
-  expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: true })
-  expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: false })
-  expect(await members(etcd)).toHaveLength(3)
-}, 60_000)
+campaignTest(
+  'a learner is withdrawn by its ID, and only once',
+  async () => {
+    const etcd = await started(3)
+    const { id = '' } = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
+    expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: true })
+    expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: false })
+    expect(await members(etcd)).toHaveLength(3)
+  },
+  60_000,
+)

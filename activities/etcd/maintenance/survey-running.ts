@@ -44,6 +44,9 @@ async function whyClosed(context: ActionContext, cluster: string, member: string
   return 'why' in asked ? `${member} answers on an open connection, but not on a new one: ${asked.why}` : ''
 }
 
+/** etcd warns of these when it starts with its default settings. */
+const atEveryStart = /grpc server on single port|simple token is not cryptographically signed/
+
 /** Returns the two most frequent warnings at the end of a log as a sentence, or "". Pure. */
 export function warningsIn(host: string, log: string): string {
   const counts = new Map<string, { readonly message: string; readonly count: number }>()
@@ -51,7 +54,8 @@ export function warningsIn(host: string, log: string): string {
     if (!warning.test(line) && !warningWithoutLevel.test(line)) continue
     const message = oneLine(messageIn(line), 250)
     const key = message.replace(/\d+/g, '')
-    if (!consequences.test(message)) counts.set(key, { message, count: (counts.get(key)?.count ?? 0) + 1 })
+    if (!consequences.test(message) && !atEveryStart.test(message))
+      counts.set(key, { message, count: (counts.get(key)?.count ?? 0) + 1 })
   }
   const often = [...counts.values()].filter(({ count }) => count > 1).toSorted((a, b) => b.count - a.count)
   const quoted = often.slice(0, 2).map(({ message }) => `"${message}"`)

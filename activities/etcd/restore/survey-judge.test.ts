@@ -368,3 +368,18 @@ test.each<[string, number | undefined, HostView['lastEnd']]>([
 ])('the last end by the log %s, with %s bytes free', (log, freeBytes, lastEnd) => {
   expect(judgeLastEnd(judgeLog(log), freeBytes).lastEnd).toBe(lastEnd)
 })
+
+test('the summary names silent places of backups once, and says that they may have a newer one', () => {
+  const unknown = ['/a', '/b'].map((directory) => `The backups in ${directory} on c are unknown: no route.`)
+  const found = {
+    lost: true,
+    verdict: 'yes',
+    why: '',
+    majorityRunsUnread: false,
+    differ: '',
+    unknown,
+  } as const
+  const { summary } = judgeSurvey({ ...found, hosts: [gone('c')], backups: [backup], newestBackup: backup })
+  expect(summary).toMatch(/\nThe backups on c are unknown\.\nA newer backup may lie there, or in your kit/)
+  expect(summary).not.toContain('no route')
+})

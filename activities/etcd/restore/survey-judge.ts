@@ -197,9 +197,28 @@ function summaryOf({ why, hosts, differ, survivor, snapshot, recommend, because,
     ...(differ === '' ? [] : [differ]),
     `A survivor${survivor.possible ? ` (${survivor.host}${survivor.revision > 0 ? `, revision ${survivor.revision} or later` : ''}) loses:` : ' is not possible:'} ${survivor.loses}`,
     `A snapshot${snapshot.possible ? ` (${snapshot.host}:${snapshot.path}, revision ${snapshot.revision}) loses:` : ' is not possible:'} ${snapshot.loses}`,
-    ...unknown,
+    ...unknownLines(hosts, unknown),
     `Recommended: ${recommend}. ${because}`,
   ].join('\n')
+}
+
+/** The line of a host says already why it does not answer. */
+function unknownLines(hosts: readonly HostView[], unknown: readonly string[]): readonly string[] {
+  const isAbout = (host: string, line: string) =>
+    line.startsWith('The backups ') && line.includes(` on ${host} are unknown`)
+  const silent = hosts.filter(
+    ({ host, reachable }) => !reachable && unknown.some((line) => isAbout(host, line)),
+  )
+  const others = unknown.filter((line) => !silent.some(({ host }) => isAbout(host, line)))
+  const lines = [
+    ...(silent.length === 0
+      ? []
+      : [`The backups on ${silent.map(({ host }) => host).join(', ')} are unknown.`]),
+    ...others,
+  ]
+  const mayBeNewer =
+    'A newer backup may lie there, or in your kit: compare its time, and name it in etcd-restore-snapshot.'
+  return unknown.some((line) => line.startsWith('The backups ')) ? [...lines, mayBeNewer] : lines
 }
 
 function hostLine({
