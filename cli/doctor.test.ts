@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
 import type { DoctorFinding } from './doctor/finding.ts'
+import { misspeltSettings } from './doctor/examine.ts'
 import { judgeWorkers } from './doctor/temporal.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-doctor-'))
@@ -69,4 +70,13 @@ test.each([
   ],
 ])('the workers %j', (identities, states) => {
   expect(judgeWorkers(identities, 'quorate', '0.3.0').map(({ state }) => state)).toEqual(states)
+})
+
+test('a misspelt setting is named, and no variable of a command or of the user', () => {
+  const others = 'BY CACHE DEBUG KEY LAB SIGNER KUBERNETES AUDIT_FLAGS MATRIX_TOKEN CHATOPS_RATE S3_KEY LOG'
+  const names = `NOTIFI INVENTROY ${others}`.split(' ').map((name) => [`QUORATE_${name}`, 'x'])
+  expect(misspeltSettings(Object.fromEntries(names)).map(({ remedy }) => remedy)).toEqual([
+    'Did you mean QUORATE_NOTIFY?',
+    'Did you mean QUORATE_INVENTORY?',
+  ])
 })

@@ -68,7 +68,7 @@ export async function cancelRun(connection: TemporalConnection, id: string): Pro
   try {
     await connection.ask(() => connection.client.workflow.getHandle(id).cancel())
   } catch (error) {
-    if (isNotFound(error)) throw new Rejected(`The run ${id} has ended and cannot be cancelled.`)
+    if (isNotFound(error)) throw new Rejected(`There is no open run ${id}: it has ended, or never existed.`)
     throw error
   }
 }

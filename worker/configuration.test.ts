@@ -132,3 +132,13 @@ test.each([
     `${name} is "${value}", but must be ${rule}`,
   )
 })
+
+test.each([
+  'postgres:/w:word@db/q',
+  'postgress://db/q',
+  'postgres//db/q',
+  ' postgres://db/q',
+  'mysql://db/q',
+])('the record %j is not taken for a file', (QUORATE_AUDIT) =>
+  expect(() => readConfiguration({ QUORATE_AUDIT })).toThrow(/^QUORATE_AUDIT looks like a URL[^@]*$/),
+)

@@ -167,6 +167,8 @@ const settings = z.object({
     .optional(),
 })
 
+export const settingNames: readonly string[] = Object.keys(settings.shape)
+
 function defaultState({ QUORATE_HOME: own, XDG_STATE_HOME: xdg }: z.output<typeof settings>): string {
   if (own !== undefined) return own
   return xdg !== undefined && isAbsolute(xdg) ? join(xdg, 'quorate') : join(homedir(), '.quorate')
@@ -177,7 +179,13 @@ const keyBeside = (audit: string, state: string): string =>
 
 function auditPlace(given: string | undefined, directory: string, state: string): string {
   if (given === undefined) return join(state, 'audit', 'record.db')
-  return /^postgres(?:ql)?:\/\//.test(given) ? given : resolve(directory, given)
+  if (/^postgres(?:ql)?:\/\//.test(given)) return given
+  // The message leaves the value out, because it may have a password.
+  if (/^\s*["']?([a-z+]+:\/\/|postgres\w*:|postgres\w*\/\/)/i.test(given))
+    throw new ConfigurationError(
+      'QUORATE_AUDIT looks like a URL, but does not begin with postgres://. Correct it.',
+    )
+  return resolve(directory, given)
 }
 
 function temporalSettings(environment: WorkerVariables): TemporalSettings {

@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
@@ -24,6 +24,11 @@ import { messageOf } from '../dsl/util/text.ts'
 export async function runWorker(environment: WorkerVariables = process.env): Promise<number> {
   const format = environment['QUORATE_LOG'] === 'json' ? 'json' : 'text'
   const log = createLog(format, (line) => void process.stderr.write(`${line}\n`))
+  // Node would print its warnings past the log. Each call to a host adds a listener to the signal of its step.
+  process
+    .removeAllListeners('warning')
+    .on('warning', ({ name, message }) => log('warn', `${name}: ${message}`))
+  setMaxListeners(1000)
   let watching: Watching | undefined
   try {
     const configuration = readConfiguration(environment)
@@ -60,6 +65,7 @@ async function runUntilSignal(worker: RunningWorker, log: WorkerLog, ready: stri
   try {
     await Promise.race([worker.ended, once(first.signal, 'abort')])
     await worker.stop()
+    log('info', 'Stopped.')
   } finally {
     for (const signal of signals) process.off(signal, onSignal)
   }

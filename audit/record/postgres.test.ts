@@ -44,6 +44,17 @@ describeHere('the record in Postgres', () => {
   })
   const tables = ['events', 'blobs', 'uses', 'checkpoints']
 
+  test('a role that is missing, or has no rights, is told so', async () => {
+    await query(owner, 'create role plain login')
+    await query(owner, 'create database of_plain owner plain')
+    await expect(preparePostgres(server.url('of_plain', 'plain'), 'next')).rejects.toThrow(
+      '`create role "next" login`',
+    )
+    const reader = await openPostgresStore(owner.replace('postgres@', 'plain@'), { readOnly: true })
+    await expect(reader.notes.read('inventory')).rejects.toThrow('may not use the schema')
+    await reader.close()
+  })
+
   test.each(
     tables.flatMap((table) => [
       `update quorate_audit.${table} set ${table === 'blobs' || table === 'uses' ? 'sha256' : 'hash'} = 'x'`,

@@ -72,7 +72,13 @@ export async function preparePostgres(adminUrl: string, role: string): Promise<v
     const notes = await client.query(numbered(tableQuery), [schemaName, 'notes'])
     if (notes.rowCount === 0) await client.query(notesSchema)
     const known = await client.query('select 1 from pg_roles where rolname = $1', [role])
-    if (known.rowCount === 0) await client.query(`create role ${quoted} login`)
+    if (known.rowCount === 0)
+      await client.query(`create role ${quoted} login`).catch((cause: unknown) => {
+        throw new StoreError(
+          `The role ${role} does not exist, and was not created: ${messageOf(cause)}. Have an administrator run \`create role ${quoted} login\`, then repeat this.`,
+          { cause },
+        )
+      })
     await client.query(`grant usage on schema ${schemaName} to ${quoted}`)
     await client.query(`grant select, insert on all tables in schema ${schemaName} to ${quoted}`)
     await client.query('commit')
@@ -222,6 +228,10 @@ function numbered(sql: string): string {
 /** For SQLSTATE and the codes of Node. */
 const advice: AdviceByCode = [
   ['42501', 'Its role may only read and insert. Connect as the owner of the tables for anything else.'],
+  [
+    '42P01',
+    `Its role may not use the schema ${schemaName}. Use one that \`quorate audit prepare --role\` has named.`,
+  ],
   ['25006', 'It was opened read-only.'],
   ['28', 'Check the user and password in its URL, and pg_hba.conf on the server.'],
   ['3D000', 'Create that database, or name another one in the URL.'],

@@ -3,7 +3,7 @@ import { actionDirectories } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
-import { recordFlag } from '../record.ts'
+import { hasRecord, recordFlag } from '../record.ts'
 import { wrapped } from '../view/terminal.ts'
 
 export const inventoryCheck: Command = {
@@ -67,6 +67,10 @@ something differs, 2 that the file is invalid.`,
           ).forEach((line) => terminal.out(line))
         }
       }
+      if (differences.length > 0 && !hasRecord({ flags, environment }))
+        terminal.err(
+          'No record is named. If workers keep changes of this inventory in one, set QUORATE_AUDIT.',
+        )
       return differences.length === 0 ? exitCodes.done : exitCodes.failed
     } finally {
       await actionEnvironment.close()

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { type Command, type Invocation, type Local, type LocalPlace, UsageError } from '../command.ts'
 import { homeDirectory, readUp } from '../home.ts'
 import { flagsFor, localEnvironment, localPlace, localPlaces, notedOpen, placeOfRun } from '../local-place.ts'
@@ -56,7 +57,13 @@ function withLocalRuns(error: unknown, environment: NodeJS.ProcessEnv): unknown 
   if (!(error instanceof Error)) return error
   const isMissing = /^There is no (open run|run|record) ?\b/.test(error.message)
   if (error.name !== 'Unreachable' && !isMissing) return error
-  for (const place of localPlaces(environment).slice(0, mostPlaces)) {
+  const named = setting(environment, 'QUORATE_INVENTORY')
+  // The record of another inventory has nothing about the named one.
+  const isOther = ({ inventory }: LocalPlace) =>
+    error.message.startsWith('There is no record') && named !== undefined && inventory !== resolve(named)
+  for (const place of localPlaces(environment)
+    .filter((one) => !isOther(one))
+    .slice(0, mostPlaces)) {
     const open = notedOpen(place).map(({ id }) => shortId(id))
     const what = open.length === 0 ? 'runs' : `open runs (${open.join(', ')})`
     error.message += `\nThis machine has ${what} of its own. To reach them, add: ${flagsFor(place)}`

@@ -1,11 +1,13 @@
+import { existsSync } from 'node:fs'
 import { catalogue } from '../../activities/catalogue.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { policyWarnings } from '../../dsl/policy/policy-warnings.ts'
+import { nearest } from '../../dsl/util/near.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { readChannels } from '../../worker/channels.ts'
-import { type Configuration, readConfiguration } from '../../worker/configuration.ts'
+import { type Configuration, readConfiguration, settingNames } from '../../worker/configuration.ts'
 import { learnChannels, learnInventory, learnSettings } from '../../worker/known-secrets.ts'
 import { loadOwn } from '../../worker/own-actions.ts'
 import { loadPolicy } from '../../worker/policy.ts'
@@ -66,6 +68,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     const inventory = await tried('settings', 'problem', () =>
       readInventory(configuration, environment, findings),
     )
+    findings.push(...misspeltSettings(environment))
     const hosts = inventory && chosenHosts(inventory, asked.hosts)
     await tried('settings', 'problem', async () => findings.push(...(await checkFiles(configuration))))
     const channels = await tried('notices', 'problem', async () =>
@@ -129,10 +132,28 @@ function chosenHosts({ hosts }: Inventory, named: readonly string[]): readonly s
   return named.length === 0 ? names : [...new Set(named)]
 }
 
-async function checkFiles({ policy, actions }: Configuration): Promise<readonly DoctorFinding[]> {
+/** A name that is far from every setting may be a secret of the user's. */
+export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly DoctorFinding[] {
+  const short = (name: string): string => name.slice('QUORATE_'.length)
+  const known = settingNames.filter((name) => name.startsWith('QUORATE_')).map(short)
+  const given = Object.keys(environment)
+    .filter((name) => /^QUORATE_(?!LAB$)/.test(name))
+    .map(short)
+  return given.flatMap((name) => {
+    const meant = known.includes(name) ? undefined : nearest(name, known)
+    return meant === undefined
+      ? []
+      : settings.warning(`QUORATE_${name} is no setting.`, `Did you mean QUORATE_${meant}?`)
+  })
+}
+
+async function checkFiles({ policy, actions, runbooks }: Configuration): Promise<readonly DoctorFinding[]> {
   const own = await loadOwn(actions, catalogue)
   const lint = 'Correct the file. `quorate lint` checks it.'
   return [
+    ...runbooks
+      .filter((path) => !existsSync(path))
+      .map((path) => settings.problem(`${path} does not exist.`, 'Correct QUORATE_RUNBOOKS.')),
     ...own.problems.map((text) => settings.problem(text, lint)),
     ...[...own.warnings, ...policyWarnings(await loadPolicy(policy))].map((text) =>
       settings.warning(text, lint),

@@ -3,7 +3,7 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
-const { ok, problem } = findingsOf('hosts')
+const { ok, problem, warning } = findingsOf('hosts')
 
 const atOnce = 8
 
@@ -14,9 +14,15 @@ export async function checkHosts(
 ): Promise<readonly DoctorFinding[]> {
   const hosts = createHosts(inventory)
   const found = new Map<string, DoctorFinding | undefined>()
+  // Scripts may control etcd without root.
+  const isManaged = new Set(
+    Object.values(inventory.clusters).flatMap(({ etcd }) =>
+      Object.entries(etcd).flatMap(([host, { service }]) => (service.manager === 'script' ? [] : host)),
+    ),
+  )
   const left = names.values()
   const work = async (): Promise<void> => {
-    for (const name of left) found.set(name, await checkHost(hosts, name))
+    for (const name of left) found.set(name, await checkHost(hosts, name, isManaged.has(name)))
   }
   try {
     await Promise.all(Array.from({ length: atOnce }, work))
@@ -29,12 +35,17 @@ export async function checkHosts(
   return well > 0 || names.length === 0 ? [summary, ...problems] : problems
 }
 
-async function checkHost(hosts: Hosts, name: string): Promise<DoctorFinding | undefined> {
+async function checkHost(hosts: Hosts, name: string, needsRoot: boolean): Promise<DoctorFinding | undefined> {
   const host = hosts.host(name)
   try {
     const argv = ['sh', '-c', script, 'doctor', host.workDir]
     const { code, stderr } = await host.exec({ argv, privileged: true, reads: true, timeoutMs: 15_000 })
-    if (code === 0) return undefined
+    if (code === 0 || (code === notRoot && !needsRoot)) return undefined
+    if (code === notRoot)
+      return warning(
+        `${name}: commands do not run as root, so etcd may not be stopped or started.`,
+        'Set ssh.sudo in the inventory.',
+      )
     return code === unwritable
       ? problem(
           `${name}: ${host.workDir} cannot be written.`,
@@ -49,11 +60,12 @@ async function checkHost(hosts: Hosts, name: string): Promise<DoctorFinding | un
   }
 }
 
-const unwritable = 73
+const [unwritable, notRoot] = [73, 77]
 
 /** A job makes the directory, so the nearest one that exists counts. */
 const script = String.raw`
 dir=$1
 until [ -e "$dir" ]; do dir=$(dirname -- "$dir"); done
 [ -d "$dir" ] && [ -w "$dir" ] || exit ${unwritable}
+[ "$(id -u)" = 0 ] || exit ${notRoot}
 `

@@ -1,6 +1,7 @@
-import { isGrpcServiceError } from '@temporalio/client'
+import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client'
 import { packageVersion } from '../../activities/common/package-root.ts'
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
+import { catalogueId } from '../../dsl/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { versionOfWorker } from '../../dsl/util/worker-identity.ts'
@@ -57,7 +58,28 @@ export async function checkTemporal(connection: TemporalConnection): Promise<rea
 
 export async function checkWorkers(connection: TemporalConnection): Promise<readonly DoctorFinding[]> {
   const workers = await freshPollers(connection)
-  return judgeWorkers(workers, connection.taskQueue, packageVersion())
+  if (workers.length === 0 || (await isAnswered(connection)))
+    return judgeWorkers(workers, connection.taskQueue, packageVersion())
+  return [
+    findingsOf('workers').problem(
+      `No worker has answered within ${answerMs / 1000} s, although ${workers.join(', ')} polled within the last 75 s.`,
+      'Start one with `quorate worker`, or read the logs of those.',
+    ),
+  ]
+}
+
+const answerMs = 10_000
+
+/** Temporal lists a worker for minutes after its end. Only a worker can answer a query, here one to its catalogue. */
+async function isAnswered({ client, taskQueue }: TemporalConnection): Promise<boolean> {
+  const ask = () => client.workflow.getHandle(catalogueId(taskQueue)).query('__temporal_workflow_metadata')
+  try {
+    await client.withDeadline(Date.now() + answerMs, ask)
+    return true
+  } catch (error) {
+    // A worker that has just started has no catalogue yet.
+    return error instanceof WorkflowNotFoundError
+  }
 }
 
 export function judgeWorkers(

@@ -4,7 +4,12 @@ guardsOtherClusters: false
 
 # The image that you built from the Containerfile, such as registry.example.org/quorate:0.2.0.
 image: ''
+# Such as [{ name: registry }].
+imagePullSecrets: []
 replicas: 2
+
+# The pods serve /metrics on their port `metrics`, which a PodMonitor can name too.
+podAnnotations: { prometheus.io/scrape: 'true', prometheus.io/port: '9464' }
 
 # A ConfigMap with the key inventory.yaml. It is mounted at /etc/quorate.
 configMap: quorate

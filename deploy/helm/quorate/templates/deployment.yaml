@@ -19,7 +19,14 @@ spec:
   template:
     metadata:
       labels: *labels
+      annotations: {{ toJson .Values.podAnnotations }}
     spec:
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: *labels }
       automountServiceAccountToken: false
       # Kubernetes would set variables such as QUORATE_PORT for a service of that name.
       enableServiceLinks: false
