@@ -130,7 +130,8 @@ export async function heardFrom(
   {
     after = new Set<string>(),
     offers,
-    timeoutMs = 120_000,
+    // Below the limit of a test, so that a failure shows what the bot has said.
+    timeoutMs = 60_000,
   }: { after?: ReadonlySet<string>; offers?: string; timeoutMs?: number } = {},
 ): Promise<BotMessage> {
   let found: BotMessage | undefined

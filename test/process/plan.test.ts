@@ -16,12 +16,13 @@ import {
   inventoryText,
   leaderNow,
   membersNow,
+  startRun,
   startWorld,
   until,
   type World,
 } from '../support/world.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
-import { failureOf } from '../hosts/decisions.ts'
+import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
 jest.setTimeout(120_000)
@@ -329,11 +330,11 @@ steps:
 })
 
 test('`quorate plan` for a locked cluster prints the run that holds the lock', async () => {
-  const holder = await world.start({ cluster: 'demo', member: 'etcd-2', to: 'h4', stable: '1m' })
-  await until('the run to hold the lock', async () => {
-    const { view } = await holder.status()
-    return view.steps.some(({ status }) => status === 'done')
-  })
+  const asks =
+    'runbook: 1\nname: asks\ntitle: Asks\ncluster: demo\nsteps:\n  - approve: { message: Go on? }\n'
+  writeFileSync(join(runbooks, 'asks.yaml'), asks)
+  const holder = await startRun(world.connection, 'asks', {})
+  await waitingOf(holder)
   const { code, out } = await quorate('plan', 'etcd-backup', '-c', 'demo')
   await holder.handle.terminate('the test has seen enough')
   expect(out).toContain(`demo is locked now by the run ${holder.id}`)
