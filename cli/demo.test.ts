@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { openSqliteStore } from '../audit/record/sqlite.ts'
 import { packageRoot } from '../lab/layout.ts'
-import { campaignTest, sampled } from '../test/support/breadth.ts'
+import { inCampaign, campaignTest, sampled } from '../test/support/breadth.ts'
 
 let home: string
 beforeEach(() => {
@@ -95,25 +95,27 @@ describe('quorate up', () => {
     expect((await quorate(['runs', '--json']).ended).stdout).toBe('[]\n')
 
     // Kill what can be killed in the middle of a run: the one who watches sees it through.
-    const move = quorate([
-      'run',
-      'etcd-migrate-node',
-      '-c',
-      'demo',
-      '-i',
-      'member=etcd-1',
-      '-i',
-      'to=h4',
-      '-i',
-      'stable=1s',
-    ])
-    await until(() => move.stdout().includes('✔ look at every member'))
-    process.kill(Number(readFileSync(join(home, 'up', 'worker.pid'), 'utf8')), 'SIGKILL')
-    await until(() => move.stdout().includes('✔ demo: take a verified snapshot'))
-    process.kill(temporalOf(home), 'SIGKILL')
-    expect(await move.ended).toMatchObject({ code: 0 })
-    const [run] = JSON.parse((await quorate(['runs', '--json']).ended).stdout)
-    expect(run).toMatchObject({ runbook: 'etcd-migrate-node', phase: 'done', open: false, cluster: 'demo' })
+    if (inCampaign) {
+      const move = quorate([
+        'run',
+        'etcd-migrate-node',
+        '-c',
+        'demo',
+        '-i',
+        'member=etcd-1',
+        '-i',
+        'to=h4',
+        '-i',
+        'stable=1s',
+      ])
+      await until(() => move.stdout().includes('✔ look at every member'))
+      process.kill(Number(readFileSync(join(home, 'up', 'worker.pid'), 'utf8')), 'SIGKILL')
+      await until(() => move.stdout().includes('✔ demo: take a verified snapshot'))
+      process.kill(temporalOf(home), 'SIGKILL')
+      expect(await move.ended).toMatchObject({ code: 0 })
+      const [run] = JSON.parse((await quorate(['runs', '--json']).ended).stdout)
+      expect(run).toMatchObject({ runbook: 'etcd-migrate-node', phase: 'done', open: false, cluster: 'demo' })
+    }
 
     expect(await quorate(['down']).ended).toMatchObject({ code: 0, stdout: 'All processes have ended.\n' })
     expect((await ended).code).toBe(0)

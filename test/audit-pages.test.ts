@@ -130,7 +130,7 @@ withBrowser('the record in a browser', () => {
     choose: '/compare',
     nothing: '/none',
   }
-  test.each(sampled(looks, 2))(
+  test.each(sampled(looks))(
     'every page is accessible and fits, in the $scheme scheme and $width pixels wide',
     async ({ scheme, width }) => {
       const { page, messages, requests } = await open({

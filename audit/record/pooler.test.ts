@@ -9,6 +9,7 @@ import {
 } from '../../lab/postgres.ts'
 import { all, record } from '../../test/support/record.ts'
 import { openPostgresStore, preparePostgres } from './postgres.ts'
+import { sampled } from '../../test/support/breadth.ts'
 
 const describeHere = (whyNoPostgres() ?? whyNoPooler()) === undefined ? describe : describe.skip
 
@@ -22,11 +23,12 @@ describeHere('the record in Postgres, behind PgBouncer', () => {
   }, 60_000)
   afterAll(() => server.stop())
 
-  test.each([
-    ['session', []],
+  const poolers: readonly (readonly [string, readonly string[]])[] = [
     ['transaction', []],
     ['transaction', ['ignore_startup_parameters = options']],
-  ])('that pools by %s %j', async (by, more) => {
+    ['session', []],
+  ]
+  test.each(sampled(poolers, 2))('that pools by %s %j', async (by, more) => {
     const name = `by_${by}_${more.length}`
     const users = ['postgres', 'worker']
     const pooler = await startPooler(server, users, [`pool_mode = ${by}`, 'default_pool_size = 2', ...more])

@@ -87,7 +87,7 @@ test('messages from a downtime are found, but none from before the first start',
   await next.stop()
 })
 
-test('Slack is unavailable at the start, and again later', async () => {
+campaignTest('Slack is unavailable at the start, and again later', async () => {
   const gone = world.vanish()
   const starting = startBot(world)
   await until('the bot to try', gone.knocked)

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { spawnSync } from 'node:child_process'
+import { campaignTest } from '../../test/support/breadth.ts'
 
 /** Reads hostile files in a child process, which a parser may crash. The child compiles sources when it loads them. */
 const child = `
@@ -74,7 +75,7 @@ test('each hostile expression is reported as a problem, and the process survives
   expect(said.map((line) => line.split(' ')[0])).toEqual(hostile.map(([, code]) => code))
 })
 
-test('the process survives 4000 random files', () => {
+campaignTest('the process survives 4000 random files', () => {
   const pieces = [
     'a',
     ': ',

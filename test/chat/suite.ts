@@ -240,30 +240,34 @@ export function chatSuite(
       await heardFrom(stage, /^📋.*note=names.*→ ada said yes/s)
     }, 120_000)
 
-    test('typed words are understood or get a hint, and decide nothing without a mention', async () => {
-      const typed = async (person: Person | undefined, text: string, pattern: RegExp, thread?: string) => {
-        const after = await idsOf(stage)
-        await person?.type(text, thread)
-        return heardFrom(stage, pattern, { after })
-      }
-      await typed(ada, '@quorate help', /run RUNBOOK/)
-      await typed(ada, '@quorate runbooks', /The quorum is lost: etcd-recover/)
-      await typed(ada, '@quorate run migrate', /Did you mean "etcd-migrate-cluster" or "etcd-migrate-node"/)
-      await typed(ada, '@quorate run ask-only on demo note=typed', /Shall I\?/)
-      await typed(ada, 'yes', /begin with my name: @quorate yes/)
-      expect(await openRuns()).toEqual([])
-      const question = await typed(ada, '@quorate yes', /About typed: go on\?/)
-      await typed(grace, 'approve', /begin with my name: @quorate approve/, question.thread)
-      const [run = ''] = await openRuns()
-      await typed(grace, '@quorate yes', /A run asks a question here/, question.thread)
-      await typed(grace, '@quorate take a backup of demo', /Did you mean "run etcd-backup on demo"/)
-      await typed(grace, '@quorate is demo ok?', /Did you mean "status demo"/)
-      await typed(grace, '@quorate cancel', /The only open run is .* of ada/)
-      await typed(grace, '@quorate run move-with-consent on demo', /which member/)
-      await typed(grace, '@quorate cancel', /^Nothing was started/)
-      await typed(grace, '@quorate approve', /Accepted: approve "agree"/, question.thread)
-      expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
-    }, 120_000)
+    campaignTest(
+      'typed words are understood or get a hint, and decide nothing without a mention',
+      async () => {
+        const typed = async (person: Person | undefined, text: string, pattern: RegExp, thread?: string) => {
+          const after = await idsOf(stage)
+          await person?.type(text, thread)
+          return heardFrom(stage, pattern, { after })
+        }
+        await typed(ada, '@quorate help', /run RUNBOOK/)
+        await typed(ada, '@quorate runbooks', /The quorum is lost: etcd-recover/)
+        await typed(ada, '@quorate run migrate', /Did you mean "etcd-migrate-cluster" or "etcd-migrate-node"/)
+        await typed(ada, '@quorate run ask-only on demo note=typed', /Shall I\?/)
+        await typed(ada, 'yes', /begin with my name: @quorate yes/)
+        expect(await openRuns()).toEqual([])
+        const question = await typed(ada, '@quorate yes', /About typed: go on\?/)
+        await typed(grace, 'approve', /begin with my name: @quorate approve/, question.thread)
+        const [run = ''] = await openRuns()
+        await typed(grace, '@quorate yes', /A run asks a question here/, question.thread)
+        await typed(grace, '@quorate take a backup of demo', /Did you mean "run etcd-backup on demo"/)
+        await typed(grace, '@quorate is demo ok?', /Did you mean "status demo"/)
+        await typed(grace, '@quorate cancel', /The only open run is .* of ada/)
+        await typed(grace, '@quorate run move-with-consent on demo', /which member/)
+        await typed(grace, '@quorate cancel', /^Nothing was started/)
+        await typed(grace, '@quorate approve', /Accepted: approve "agree"/, question.thread)
+        expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
+      },
+      120_000,
+    )
 
     test('a run from elsewhere is announced, and its question mentions those who may answer', async () => {
       const after = await idsOf(stage)
@@ -322,16 +326,20 @@ export function chatSuite(
       expect(await openRuns()).toEqual([])
     }, 120_000)
 
-    test('a confirmed run is refused if its runbook changed after the plan', async () => {
-      const file = join(worldOf().runbooks, 'ask-only.yaml')
-      const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Shall I\?/)
-      writeFileSync(file, readFileSync(file, 'utf8').replace('keep: 100000', 'keep: 0'))
-      const after = await idsOf(stage)
-      await ada?.choose(plan.id, 'yes')
-      await heardFrom(stage, /has changed since this run was asked for.*Nothing was touched/s, { after })
-      writeFileSync(file, askOnly)
-      expect(await openRuns()).toEqual([])
-    }, 120_000)
+    campaignTest(
+      'a confirmed run is refused if its runbook changed after the plan',
+      async () => {
+        const file = join(worldOf().runbooks, 'ask-only.yaml')
+        const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Shall I\?/)
+        writeFileSync(file, readFileSync(file, 'utf8').replace('keep: 100000', 'keep: 0'))
+        const after = await idsOf(stage)
+        await ada?.choose(plan.id, 'yes')
+        await heardFrom(stage, /has changed since this run was asked for.*Nothing was touched/s, { after })
+        writeFileSync(file, askOnly)
+        expect(await openRuns()).toEqual([])
+      },
+      120_000,
+    )
 
     waitTest(
       'a click on an expired question decides nothing, and the bot asks again',
@@ -383,7 +391,7 @@ export function chatSuite(
 
     more?.(() => stage)
 
-    procedureTest(
+    campaignTest(
       'without the chat server a run continues and the command line decides, and the room is informed later',
       async () => {
         const { run } = await startAsking('absence')

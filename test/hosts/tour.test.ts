@@ -13,6 +13,7 @@ import { leaderNow, membersNow, textOf, whileWriting, whoIsWhere } from '../supp
 import { bareMembers, describeCluster } from './bare.ts'
 import { approve, begun, decide, waitingOf } from './decisions.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from './world.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** The part of a run that clients may wait for a write. It is a ratio because a busy disk slows down both. */
 const LONGEST_GAP = 0.25
@@ -156,18 +157,22 @@ describeOnHosts('a cluster on real hosts', () => {
     await untilSound(world, names)
   }, 120_000)
 
-  test('etcd is upgraded from 3.5 to 3.6, one member after another', async () => {
-    const version = versionOf(world.lab, '3.6')
-    const { result, lost, figures } = await whileWriting(world, async () =>
-      (
-        await world.start('etcd-rolling-upgrade', { cluster: 'demo', version, soak: '1s', ask: false })
-      ).result(),
-    )
-    expect(lost).toEqual([])
-    expect(figures.longestGapMs / figures.durationMs).toBeLessThan(LONGEST_GAP)
-    expect(result.outputs).toMatchObject({ to: version, clusterVersion: '3.6.0', agree: true })
-    await untilSound(world, names)
-  }, 240_000)
+  campaignTest(
+    'etcd is upgraded from 3.5 to 3.6, one member after another',
+    async () => {
+      const version = versionOf(world.lab, '3.6')
+      const { result, lost, figures } = await whileWriting(world, async () =>
+        (
+          await world.start('etcd-rolling-upgrade', { cluster: 'demo', version, soak: '1s', ask: false })
+        ).result(),
+      )
+      expect(lost).toEqual([])
+      expect(figures.longestGapMs / figures.durationMs).toBeLessThan(LONGEST_GAP)
+      expect(result.outputs).toMatchObject({ to: version, clusterVersion: '3.6.0', agree: true })
+      await untilSound(world, names)
+    },
+    240_000,
+  )
 
   test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()

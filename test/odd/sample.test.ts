@@ -1,5 +1,9 @@
 import { testOddClusters } from './suite.ts'
+import { sampled } from '../support/breadth.ts'
 
 /** A handful of the generated clusters. The campaign draws 300. */
 
-testOddClusters(['mount-point,firewall-drops,chatty-login,move', 'force-new-cluster-left'].join(' '), 1)
+testOddClusters(
+  sampled(['mount-point,firewall-drops,chatty-login,move', 'force-new-cluster-left']).join(' '),
+  1,
+)

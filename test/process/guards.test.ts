@@ -26,7 +26,7 @@ import {
 } from '../support/world.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
-import { sampled } from '../support/breadth.ts'
+import { campaignTest, sampled } from '../support/breadth.ts'
 import { untilSound } from '../support/membership.ts'
 import { decide, failureMessage, failureOf, waitingOf } from '../hosts/decisions.ts'
 
@@ -344,7 +344,7 @@ describe('a runbook', () => {
     expect(await countLive()).toBe(3)
   })
 
-  test('that stops members in a rollback is refused like any other step', async () => {
+  campaignTest('that stops members in a rollback is refused like any other step', async () => {
     const run = await begin('stop-as-undo')
     expect(await waitingOf(run)).toMatchObject({
       rollingBack: true,
@@ -408,7 +408,7 @@ test('a run without a cluster cannot stop a member, and changes its host under t
 })
 
 describe('an action that is called without a workflow, or with a wrong inventory', () => {
-  test('is refused if members of another cluster answer on its hosts', async () => {
+  campaignTest('is refused if members of another cluster answer on its hosts', async () => {
     const { clusters, ...rest } = inventoryOfLab()
     const wrong: Cluster = {
       ...clusterNamed({ ...rest, clusters }, 'other'),
@@ -423,20 +423,23 @@ describe('an action that is called without a workflow, or with a wrong inventory
     expect(await countLive()).toBe(3)
   })
 
-  test('is refused by the real places of the members if the inventory has them on the wrong hosts', async () => {
-    await world.lab.kill('h3')
-    await leaderNow(world)
-    const { clusters, ...rest } = inventoryOfLab()
-    const demo: Cluster = {
-      ...clusterNamed({ ...rest, clusters }, 'demo'),
-      members: { 'etcd-1': 'h3', 'etcd-2': 'h2', 'etcd-3': 'h1' },
-    }
-    inventory = () => ({ ...rest, clusters: { demo } })
-    await expect(act('service.stop', { host: 'h1' })).rejects.toMatchObject({
-      ...refusal('health'),
-      message: expect.stringMatching(/^etcd-1 on h1 was not taken out of service/),
-    })
-  })
+  campaignTest(
+    'is refused by the real places of the members if the inventory has them on the wrong hosts',
+    async () => {
+      await world.lab.kill('h3')
+      await leaderNow(world)
+      const { clusters, ...rest } = inventoryOfLab()
+      const demo: Cluster = {
+        ...clusterNamed({ ...rest, clusters }, 'demo'),
+        members: { 'etcd-1': 'h3', 'etcd-2': 'h2', 'etcd-3': 'h1' },
+      }
+      inventory = () => ({ ...rest, clusters: { demo } })
+      await expect(act('service.stop', { host: 'h1' })).rejects.toMatchObject({
+        ...refusal('health'),
+        message: expect.stringMatching(/^etcd-1 on h1 was not taken out of service/),
+      })
+    },
+  )
 
   test.each<[string, Partial<ActionRequest>, string]>([
     ['without a lock', { run: { id: 'r', key: 'r', runbook: 'b', hash: '' } }, 'lock'],

@@ -9,6 +9,7 @@ import { verify } from '../../audit/verify/verify.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { startRun, startWorld, until, workerProcess, type World } from '../support/world.ts'
 import { waitingOf } from '../hosts/decisions.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** A worker that cannot write its record, because the disk is full or the path is invalid. */
 
@@ -94,58 +95,62 @@ test('the worker seals and anchors the record of a run that ended, and both veri
   }
 }, 60_000)
 
-test('QUORATE_AUDIT_BREAK_GLASS lets a run continue without its record, which gets all events later', async () => {
-  const blocked = join(directory, 'blocked')
-  writeFileSync(blocked, 'A file where a directory should be.')
-  const place = { QUORATE_AUDIT: join(blocked, 'record.db') }
-  const environment = { ...world.environment, ...place }
-  const main = resolve(__dirname, '../../dist/service/main.js')
-  const refused = spawnSync(process.execPath, [main], {
-    env: { ...process.env, ...environment },
-    encoding: 'utf8',
-  })
-  expect([refused.status, refused.stderr.split('\n').length]).toEqual([2, 2])
-  expect(refused.stderr).toMatch(/record\.db cannot be /)
-
-  await world.worker.stop()
-  const bypassing = workerProcess({ ...environment, QUORATE_AUDIT_BREAK_GLASS: 'h2 burns' }, directory)
-  await bypassing.start()
-  const run = await start('h2')
-  await run.result()
-  expect(readFileSync(join(directory, 'worker.log'), 'utf8')).toMatch(
-    /QUORATE_AUDIT_BREAK_GLASS IS SET \(h2 burns\).*THE RECORD IS BYPASSED: /s,
-  )
-  const auditDirectory = join(world.environment['QUORATE_STATE'] ?? '', 'audit')
-  const files = (): readonly string[] =>
-    readdirSync(auditDirectory).filter((name) => name.startsWith('held-back.'))
-  expect(files().map((name) => statSync(join(auditDirectory, name)).mode & 0o777)).toEqual([0o600])
-  expect(existsSync(place.QUORATE_AUDIT)).toBe(false)
-
-  await bypassing.kill()
-  rmSync(blocked)
-  const next = workerProcess(environment, directory)
-  await next.start()
-  try {
-    const events = await recordedEvents({ place: place.QUORATE_AUDIT }, run.id)
-    const [first] = events
-    expect(first).toMatchObject({
-      name: 'record.bypassed',
-      workflow: run.id,
-      data: { reason: 'h2 burns', failure: expect.stringMatching(/record\.db/) },
+campaignTest(
+  'QUORATE_AUDIT_BREAK_GLASS lets a run continue without its record, which gets all events later',
+  async () => {
+    const blocked = join(directory, 'blocked')
+    writeFileSync(blocked, 'A file where a directory should be.')
+    const place = { QUORATE_AUDIT: join(blocked, 'record.db') }
+    const environment = { ...world.environment, ...place }
+    const main = resolve(__dirname, '../../dist/service/main.js')
+    const refused = spawnSync(process.execPath, [main], {
+      env: { ...process.env, ...environment },
+      encoding: 'utf8',
     })
-    expect(events.map(({ name }) => name)).toEqual(
-      expect.arrayContaining(['run.began', 'action.begun', 'command.begun', 'command.done', 'action.done']),
+    expect([refused.status, refused.stderr.split('\n').length]).toEqual([2, 2])
+    expect(refused.stderr).toMatch(/record\.db cannot be /)
+
+    await world.worker.stop()
+    const bypassing = workerProcess({ ...environment, QUORATE_AUDIT_BREAK_GLASS: 'h2 burns' }, directory)
+    await bypassing.start()
+    const run = await start('h2')
+    await run.result()
+    expect(readFileSync(join(directory, 'worker.log'), 'utf8')).toMatch(
+      /QUORATE_AUDIT_BREAK_GLASS IS SET \(h2 burns\).*THE RECORD IS BYPASSED: /s,
     )
-    expect(ofName(events, 'run.began')[0]?.data).toMatchObject({
-      by: 'ada',
-      reason: 'to see',
-      runbook: 'stop-start',
-    })
-    expect(ofName(events, 'record.bypassed')[0]?.data.held).toBe(
-      events.filter(({ name }) => name !== 'record.bypassed').length,
-    )
-    expect(files()).toEqual([])
-  } finally {
-    await next.stop()
-  }
-}, 90_000)
+    const auditDirectory = join(world.environment['QUORATE_STATE'] ?? '', 'audit')
+    const files = (): readonly string[] =>
+      readdirSync(auditDirectory).filter((name) => name.startsWith('held-back.'))
+    expect(files().map((name) => statSync(join(auditDirectory, name)).mode & 0o777)).toEqual([0o600])
+    expect(existsSync(place.QUORATE_AUDIT)).toBe(false)
+
+    await bypassing.kill()
+    rmSync(blocked)
+    const next = workerProcess(environment, directory)
+    await next.start()
+    try {
+      const events = await recordedEvents({ place: place.QUORATE_AUDIT }, run.id)
+      const [first] = events
+      expect(first).toMatchObject({
+        name: 'record.bypassed',
+        workflow: run.id,
+        data: { reason: 'h2 burns', failure: expect.stringMatching(/record\.db/) },
+      })
+      expect(events.map(({ name }) => name)).toEqual(
+        expect.arrayContaining(['run.began', 'action.begun', 'command.begun', 'command.done', 'action.done']),
+      )
+      expect(ofName(events, 'run.began')[0]?.data).toMatchObject({
+        by: 'ada',
+        reason: 'to see',
+        runbook: 'stop-start',
+      })
+      expect(ofName(events, 'record.bypassed')[0]?.data.held).toBe(
+        events.filter(({ name }) => name !== 'record.bypassed').length,
+      )
+      expect(files()).toEqual([])
+    } finally {
+      await next.stop()
+    }
+  },
+  90_000,
+)

@@ -145,12 +145,16 @@ campaignTest(
   240_000,
 )
 
-test('a drill fails if a value differs in the backup although the key was not written since', async () => {
-  const { hosts } = whoIsWhere(world)
-  await (await begin('etcd-backup')).result()
-  await corruptValue(world, ...Object.values(hosts))
-  const { name: spare } = whoIsWhere(world).free
-  expect((await failureOf(await begin('etcd-backup-drill', { host: spare }))).message).toMatch(
-    /has different values in the backup and in the cluster/,
-  )
-}, 120_000)
+campaignTest(
+  'a drill fails if a value differs in the backup although the key was not written since',
+  async () => {
+    const { hosts } = whoIsWhere(world)
+    await (await begin('etcd-backup')).result()
+    await corruptValue(world, ...Object.values(hosts))
+    const { name: spare } = whoIsWhere(world).free
+    expect((await failureOf(await begin('etcd-backup-drill', { host: spare }))).message).toMatch(
+      /has different values in the backup and in the cluster/,
+    )
+  },
+  120_000,
+)

@@ -6,7 +6,7 @@ import type { temporal } from '@temporalio/proto'
 import { bundleWorkflowCode, DefaultLogger, Worker, type WorkflowBundle } from '@temporalio/worker'
 import { recordedHistories, stories } from './histories.ts'
 import { quiet, workflowBundle } from './temporal-world.ts'
-import { inCampaign } from '../support/breadth.ts'
+import { campaignTest, inCampaign } from '../support/breadth.ts'
 
 jest.setTimeout(60_000)
 
@@ -86,7 +86,7 @@ async function bundleWith(...changes: readonly Change[]): Promise<WorkflowBundle
   }
 }
 
-test('more promises between steps break only runs whose branches do not take turns', async () => {
+campaignTest('more promises between steps break only runs whose branches do not take turns', async () => {
   // The first branch becomes the slowest.
   const delay = `for (let n = context.path.charCodeAt(2); n < 100; n += 0.02) await 0\n`
   const bundle = await bundleWith(

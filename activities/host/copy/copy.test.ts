@@ -32,6 +32,7 @@ import { blockBytes, incomingMark, UnfitDirectory } from './copy-manifest.ts'
 import { receiveArgv } from './copy-script.ts'
 import { takeOver, type Transfer } from './copy-transfer.ts'
 import { type CommandObserver, createHosts, type Hosts, SshHost } from '../ssh/hosts.ts'
+import { sampled, campaignTest } from '../../../test/support/breadth.ts'
 
 jest.setTimeout(120_000)
 
@@ -264,7 +265,7 @@ test('worker killed during a direct copy: the send job continues, and the next a
   await link.close()
 })
 
-test('worker and send job killed: the copy resumes', async () => {
+campaignTest('worker and send job killed: the copy resumes', async () => {
   const link = await slowLink()
   await link.killWorkerInTheMiddle('direct')
   killSending()
@@ -276,7 +277,7 @@ test('worker and send job killed: the copy resumes', async () => {
   await link.close()
 })
 
-test('worker killed during a relay: the copy resumes', async () => {
+campaignTest('worker killed during a relay: the copy resumes', async () => {
   const link = await slowLink()
   await link.killWorkerInTheMiddle('relay')
   link.proxy.resume()
@@ -286,7 +287,7 @@ test('worker killed during a relay: the copy resumes', async () => {
   await link.close()
 })
 
-test.each(['direct', 'relay'] as const)(
+test.each(sampled(['direct', 'relay']))(
   'connections broken during a copy, %s: it resumes by itself',
   async (transport) => {
     const link = await slowLink()
