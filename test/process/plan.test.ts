@@ -330,8 +330,15 @@ steps:
 })
 
 test('`quorate plan` for a locked cluster prints the run that holds the lock', async () => {
-  const asks =
-    'runbook: 1\nname: asks\ntitle: Asks\ncluster: demo\nsteps:\n  - approve: { message: Go on? }\n'
+  const asks = `runbook: 1
+name: asks
+title: Asks
+cluster: demo
+steps:
+  - approve: { message: Go on? }
+  - uses: host.run.change
+    with: { host: h4, run: 'true' }
+`
   writeFileSync(join(runbooks, 'asks.yaml'), asks)
   const holder = await startRun(world.connection, 'asks', {})
   await waitingOf(holder)
