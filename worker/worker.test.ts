@@ -288,7 +288,7 @@ describe('the process', () => {
     child.kill(signal)
     expect(await ended).toBe(0)
     expect(said()).toBe(
-      `Ready. Polls the task queue "quorate" at ${address} (default), with the inventory ${join(directory, 'inventory.yaml')}.\n`,
+      `Ready. Polls the task queue "quorate" at ${address} (default), with the inventory ${join(directory, 'inventory.yaml')}.\nStopped.\n`,
     )
   })
 
@@ -325,6 +325,7 @@ describe('the process', () => {
     ).toMatchObject([
       { level: 'warn', message: expect.stringContaining(`${key} has a secret, and its mode 644`) },
       { level: 'info', message: expect.stringMatching(/^Ready/) },
+      { level: 'info', message: 'Stopped.' },
     ])
   })
 

@@ -32,7 +32,8 @@ jest.setTimeout(120_000)
 let world: World
 const runbooks = mkdtempSync(join(tmpdir(), 'quorate-runbooks-'))
 beforeAll(async () => {
-  world = await startWorld({ settings: { QUORATE_RUNBOOKS: runbooks } })
+  // No worker is killed here, so it gets the usual time for a heartbeat.
+  world = await startWorld({ settings: { QUORATE_RUNBOOKS: runbooks, QUORATE_HEARTBEAT_TIMEOUT: '10s' } })
 }, 120_000)
 afterAll(async () => {
   await world?.close()
