@@ -66,6 +66,13 @@ import { readdressCheck } from './etcd/readdress/check.ts'
 import { redirect, redirectEnd } from './etcd/readdress/redirect.ts'
 import { certificatesSign } from './etcd/readdress/sign.ts'
 import { source } from './etcd/readdress/source.ts'
+import { backupPoint } from './etcd/changes/find-point.ts'
+import { keysLocate } from './etcd/keys/locate.ts'
+import { keysDiscard, keysPut, keysUndo } from './etcd/keys/put.ts'
+import { keysSince } from './etcd/keys/since.ts'
+import { keysStage } from './etcd/keys/stage.ts'
+import { changesApply } from './etcd/restore/changes-apply.ts'
+import { serviceStopTogether } from './etcd/restore/stop-together.ts'
 import { probeWrite } from './etcd/restore/probe-write.ts'
 import { quorumCheck } from './etcd/restore/quorum-check.ts'
 import { restoreSnapshot } from './etcd/restore/restore.ts'
@@ -117,6 +124,7 @@ const all: readonly Action[] = [
   serviceJoin,
   serviceStatus,
   serviceStop,
+  serviceStopTogether,
   serviceStart,
   serviceStartTogether,
   serviceRestart,
@@ -125,6 +133,14 @@ const all: readonly Action[] = [
   backupList,
   backupPrune,
   backupDrill,
+  backupPoint,
+  changesApply,
+  keysSince,
+  keysLocate,
+  keysStage,
+  keysPut,
+  keysUndo,
+  keysDiscard,
   snapshotVerify,
   snapshotFits,
   snapshotDistribute,

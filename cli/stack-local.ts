@@ -143,7 +143,9 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     const works = needsWorker(session, open.filter(isWorking), same)
     const announce = (): (() => void) => (withdraw = announceUp(directory, up))
     if (works) {
-      await servers.startWorker({ inventory, environment, signal })
+      // The servers of one command would only begin a chain of changes, and take the lock for its snapshot.
+      const brief = purpose === 'keeps' ? {} : { QUORATE_CONTINUOUS_BACKUP: 'off' }
+      await servers.startWorker({ inventory, environment: { ...environment, ...brief }, signal })
       await untilAnswering(connection, open, signal)
       announce()
     }

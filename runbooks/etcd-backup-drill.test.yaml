@@ -5,7 +5,7 @@ given:
   backup.list:
     newest: { host: host-2, path: /backups/b1, state: sound }
     backups: [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
-  snapshot.distribute: { paths: { host-4: /var/tmp/b1 } }
+  snapshot.distribute: { paths: { host-4: /var/tmp/b1 }, sha256: ab12 }
   backup.drill: { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
 
 tests:
@@ -37,9 +37,21 @@ tests:
     inputs: { backupPath: /backups/b1 }
     expect: { end: failed, message: Set both backupHost and backupPath, changes: [] }
 
-  - name: a named file must be a backup of the cluster
-    inputs: { backupHost: host-2, backupPath: /etc/motd }
-    expect: { end: failed, message: is not a backup of demo, changes: [] }
+  - name: the snapshot of another tool is tested too, and what is unknown about it is said
+    inputs: { backupHost: '@k3s', backupPath: on-demand.zip }
+    given: { snapshot.distribute: { unknown: [It has no manifest.] } }
+    expect: { outputs: { takenAt: '', notCompared: [It has no manifest.] } }
+
+  - name: its age is not taken for good
+    inputs: { backupHost: '@k3s', backupPath: on-demand.zip, maxAge: 1h }
+    expect: { end: failed, message: is unknown, changes: [] }
+
+  - name: a damaged piece of the continuous backup fails the test
+    given:
+      backup.list: { continuous: true }
+      backup.point: { host: host-2, path: /backups/b1, problems: [A piece is damaged.] }
+      snapshot.verify: { ok: true }
+    expect: { end: rolledBack, message: A piece is damaged }
 
   - name: it needs a sound backup
     given: { backup.list: { newest: { path: '' }, unknown: [host-2 does not answer.] } }

@@ -54,3 +54,7 @@ tests:
   - name: a failed removal ends the run, so that a schedule does not keep the lock
     given: { backup.prune: { fails: The disk is read-only. } }
     expect: { end: failed, message: The disk is read-only., waits: [] }
+
+  - name: people are told of a place that has no copy
+    given: { etcd.backup: { copies: ['backups:/srv/etcd/demo/0001'], missed: ['@offsite does not answer.'] } }
+    expect: { notices: ['/is only in backups:.*@offsite does not answer/'] }

@@ -5,10 +5,11 @@ title: Take a verified backup, and let old ones go
 situation: Backups, and proof that they restore
 description: |
   The run takes a snapshot from a healthy member, preferably a follower, whose data agrees with most members. It
-  verifies the snapshot and stores it in the place that the inventory names under `backup`: on another host, encrypted
-  with age, with a manifest that describes its content. Then it removes old backups by the retention in the inventory,
-  but never the newest sound ones. Without `backup` in the inventory, the snapshot stays on the member's own host, and
-  nothing is removed. Run this on a schedule: `quorate schedule etcd-backup --every 6h --input cluster=…`.
+  verifies the snapshot and stores it in every place that the inventory names under `backup`, on hosts or in S3,
+  encrypted with age, with a manifest that describes its content. One place is enough, and people are told of the others.
+  Then it removes old backups by the retention in the inventory, but never the newest sound ones. Without `backup` in the
+  inventory, the snapshot stays on the member's own host, and nothing is removed. Run this on a schedule:
+  `quorate schedule etcd-backup --every 6h --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster to back up }
   prune: { type: boolean, default: true, description: Remove backups that the retention no longer asks for }
@@ -18,6 +19,12 @@ steps:
     uses: etcd.backup
     retry: { attempts: 3, interval: 5s, backoff: 3 }
     onFailure: fail
+  - name: tell people of the places without a copy
+    if: steps.backup.missed.size() > 0
+    notify:
+      message: >-
+        The backup of ${{ inputs.cluster }} is only in ${{ steps.backup.copies.join(', ') }}.
+        ${{ steps.backup.missed.join(' ') }}
   - id: kept
     uses: backup.list
     with: { verify: 1 }
@@ -49,3 +56,5 @@ outputs:
   encrypted: ${{ steps.backup.encrypted }}
   takenAt: ${{ steps.backup.takenAt }}
   backups: ${{ steps.kept.backups.size() }}
+  copies: ${{ steps.backup.copies }}
+  missed: ${{ steps.backup.missed }}

@@ -28,6 +28,7 @@ outputs:
   network: ${{ steps.survey.networkLines }}
   problems: ${{ steps.survey.etcd.problems }}
   unknown: ${{ steps.survey.unknown }}
+  warnings: ${{ steps.survey.warnings }}
   advice: ${{ steps.survey.advice }}
   runbooks: ${{ steps.survey.runbooks }}
   next: ${{ steps.survey.next }}

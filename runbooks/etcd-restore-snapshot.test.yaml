@@ -188,3 +188,25 @@ tests:
   - name: a backup that fails afterwards is reported, and the run goes on
     given: { etcd.backup: { fails: host-9 does not answer. } }
     expect: { notices: [has no backup yet], includes: [haproxy.backends], outputs: { backup: '' } }
+
+  - name: a database without a hash needs a yes of its own
+    given: { snapshot.distribute: { hashed: false, unknown: [It has NO HASH.] } }
+    decide: [rollback]
+    expect: { end: rolledBack, waits: [{ at: consent, message: It has NO HASH. }] }
+
+  - name: the changes of the continuous backup are added, and count against the loss
+    given:
+      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      backup.point: { host: host-9, path: /backups/b1, changesPath: c, revision: 118, wholeUntil: then }
+      changes.apply: { path: /tmp/later, keys: 40 }
+      snapshot.distribute: { backups: [{ sha256: aa11, clusterId: c1a5, revision: 118, keys: 40 }] }
+    expect:
+      includes: [changes.apply: { host: host-1 }, snapshot.distribute: { host: host-1, path: /tmp/later }]
+      outputs: { snapshot: 'host-9:/backups/b1', lostRevisions: 2, wholeUntil: then }
+
+  - name: if they end earlier than was approved, the run asks again
+    given:
+      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      backup.point: { host: host-9, path: /backups/b1, revision: 100, text: A piece is damaged. }
+    decide: [rollback]
+    expect: { end: rolledBack, waits: [{ at: consent, message: A piece is damaged. }] }

@@ -9,12 +9,14 @@ description: |
   cluster gets a new ID, so that no old member can join it. The run raises the revision above all revisions that clients
   can have seen, so that the revision never goes backwards for them. All writes after the snapshot are lost. The run
   shows how many, or why nobody can know, before it changes anything. Afterwards, restart all clients that watch the
-  cluster, such as kube-apiserver and controllers.
+  cluster, such as kube-apiserver and controllers. Unless a snapshot is named, the run adds the changes of the continuous
+  backup. A named snapshot may be of any tool, and packed.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
-  snapshotHost: { type: string, default: '', description: 'Host of the snapshot or @worker. Default: newest backup' }
-  snapshotPath: { type: string, default: '', description: Its path there. A file that ends with .age is decrypted }
+  snapshotHost: { type: string, default: '', description: 'Its host, @BUCKET or @worker. Default: newest backup' }
+  snapshotPath: { type: string, default: '', description: Its path there }
+  otherNames: { type: boolean, default: false, description: Accept a snapshot that names no member of the inventory }
   acknowledgeUnreachable:
     type: list
     default: []
@@ -68,10 +70,31 @@ checks:
           inventory. Nothing was changed.
   - set:
       first: ${{ steps.plan.hosts.filter(h, !(h in steps.plan.newPrograms))[0] }}
+      named: ${{ vars.host }}:${{ vars.path }}
+      state: ''
+      wholeUntil: ''
+      isShort: false
 
 steps:
   - phase: Bring the snapshot to the hosts, and verify it
     onFailure: rollback
+  - id: changes
+    name: add the changes of the continuous backup
+    if: inputs.snapshotPath == "" && steps.survey.point.path != ""
+    steps:
+      - id: made
+        call: etcd.prepare-snapshot
+        with:
+          host: ${{ vars.first }}
+          clusterId: ${{ steps.survey.point.clusterId }}
+        onFailure: rollback
+      - set:
+          host: ${{ steps.made.host }}
+          path: ${{ steps.made.path }}
+          named: ${{ steps.made.point.host }}:${{ steps.made.point.path }}
+          state: ${{ steps.made.point.text }}
+          wholeUntil: ${{ steps.made.point.wholeUntil }}
+          isShort: ${{ steps.made.point.revision < steps.survey.point.revision }} # The survey has read only the names.
   - id: sent # The copies go to work directories, so the cluster's own data stays unchanged.
     name: send the snapshot to ${{ steps.plan.hosts.join(', ') }}
     uses: snapshot.distribute
@@ -79,6 +102,7 @@ steps:
       host: ${{ vars.host }}
       path: ${{ vars.path }}
       to: ${{ steps.plan.hosts }}
+      addHash: true # The question says so.
     timeout: 4h
     undo: snapshot.discard
   - id: snapshot
@@ -89,7 +113,7 @@ steps:
       sha256: ${{ steps.sent.sha256 }}
   - name: the snapshot is whole, of this cluster, and of a version that ${{ vars.first }} can run
     assert:
-      - that: steps.snapshot.ok
+      - that: steps.snapshot.ok || (inputs.otherNames && steps.snapshot.whole && steps.snapshot.fits)
         else: 'This snapshot cannot be used: ${{ steps.snapshot.why }} Choose another. Nothing was changed.'
   - id: others # The copies are the same, but each host may have another version of etcd.
     forEach: steps.plan.hosts.filter(h, h != vars.first && !(h in steps.plan.newPrograms))
@@ -107,14 +131,16 @@ steps:
             else: 'This snapshot cannot be used: ${{ steps.seen.why }} Choose another. Nothing was changed.'
 
   - phase: Say what will be lost
+  - set: # A snapshot with changes has fewer revisions than it stands for.
+      revision: '${{ steps.sent.backups.size() > 0 ? steps.sent.backups[0].revision : steps.snapshot.revision }}'
   - set:
-      behind: ${{ [steps.survey.knownRevision - steps.snapshot.revision, 0].max() }}
+      behind: ${{ [steps.survey.knownRevision - vars.revision, 0].max() }}
       upTo: up to ${{ steps.survey.knownRevision }}
       own: ${{ (steps.survey.backups + steps.sent.backups).filter(b, b.sha256 == steps.sent.sha256) }}
       # Clients remember revisions, so the restored cluster must start above every revision that they can have seen.
       bumpBy: >-
         ${{ inputs.bump == 0 ? 0 : [inputs.bump,
-        2 * ([steps.survey.knownRevision, steps.survey.knownIndex].max() - steps.snapshot.revision)].max() }}
+        2 * ([steps.survey.knownRevision, steps.survey.knownIndex, vars.revision].max() - steps.snapshot.revision)].max() }}
   - set:
       unknown: >-
         ${{ vars.own.exists(b, has(b.clusterId) && !(steps.survey.clusterId in ["", b.clusterId])) ?
@@ -135,11 +161,12 @@ steps:
       alarm: ''
   - id: consent
     name: accept the loss of writes after the snapshot
-    if: '!inputs.approved'
+    if: '!inputs.approved || !steps.sent.hashed || vars.isShort'
     approve:
       message: >
-        **${{ inputs.cluster }}** will be restored from `${{ vars.host }}:${{ vars.path }}`, revision
-        ${{ steps.snapshot.revision }}, taken at ${{ vars.takenAt }}.
+        **${{ inputs.cluster }}** will be restored from `${{ vars.named }}`${{ vars.state != "" ? ". " + vars.state :
+        ", revision " + string(vars.revision) + ", taken at " + vars.takenAt + "." }}
+        ${{ steps.sent.unknown.join(' ') }}
 
 
         ${{ steps.survey.needless }}
@@ -313,14 +340,15 @@ steps:
     uses: etcd.inspect
 
 outputs:
-  snapshot: ${{ vars.host }}:${{ vars.path }}
-  snapshotRevision: ${{ steps.snapshot.revision }}
+  snapshot: ${{ vars.named }}
+  snapshotRevision: ${{ vars.revision }}
   snapshotTakenAt: ${{ vars.takenAt }}
-  lostAfterRevision: ${{ steps.snapshot.revision }}
+  wholeUntil: ${{ vars.wholeUntil }}
+  lostAfterRevision: ${{ vars.revision }}
   knownRevision: ${{ steps.survey.knownRevision }}
   lost: >-
     ${{ vars.unknown == "" && vars.behind == 0 ? "" :
-    "After revision " + string(steps.snapshot.revision) + ": " + vars.lost }}
+    "After revision " + string(vars.revision) + ": " + vars.lost }}
   lostRevisions: '${{ vars.unknown == "" ? vars.behind : -1 }}' # -1 if nobody can know it. `lost` has the reason.
   alarm: ${{ vars.alarm }}
   clusterIdBefore: ${{ steps.survey.clusterId }}

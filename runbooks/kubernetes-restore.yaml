@@ -20,7 +20,7 @@ inputs:
     values: [recommended, survivor, snapshot]
     default: recommended
     description: 'What etcd is restored from. Default: what loses less'
-  snapshotHost: { type: string, default: '', description: 'Host of the snapshot or @worker. Default: newest backup' }
+  snapshotHost: { type: string, default: '', description: 'Its host, @BUCKET or @worker. Default: newest backup' }
   snapshotPath: { type: string, default: '', description: 'For way: snapshot, its path on that host' }
   acknowledgeUnreachable:
     type: list
@@ -28,6 +28,7 @@ inputs:
     description: >-
       Hosts that cannot be reached. Naming one confirms that etcd and the API server never start there again with their
       old data
+  approved: { type: boolean, default: false, description: 'The restore was approved, such as in etcd-restore-to-time' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   host: ${{ host }}
@@ -107,10 +108,10 @@ steps:
       - set:
           missing: ${{ steps.plan.left }}
           bare: ${{ steps.plan.seats.map(s, !(s.host in steps.before.planes), s.host) }}
-      # The survey has verified the newest backup. A snapshot that must be copied or decrypted is verified later.
+      # The survey has verified the newest backup. A snapshot that must be copied or unpacked is verified later.
       - if: >-
           vars.way == "snapshot" && steps.plan.seats.exists(s, s.host == inputs.snapshotHost) &&
-          !(inputs.snapshotHost in steps.plan.newPrograms) && !inputs.snapshotPath.endsWith(".age")
+          !(inputs.snapshotHost in steps.plan.newPrograms) && steps.plan.snapshotPlain
         steps:
           - id: named
             uses: snapshot.verify
@@ -123,6 +124,7 @@ steps:
                 else: 'This snapshot cannot be used: ${{ steps.named.why }} Choose another. Nothing was changed.'
       - id: consent
         name: 'restore the control plane (way: ${{ vars.way }})'
+        if: '!inputs.approved'
         approve:
           message: >
             ${{ steps.survey.summary }}
@@ -131,7 +133,7 @@ steps:
             **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' || inputs.snapshotPath == '' ?
             steps.survey.losesBy[vars.way] : 'Everything is lost that was written after the snapshot ' +
             inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }} Objects that were deleted after the restored state
-            exist again.
+            exist again. ${{ steps.plan.snapshotUnknown.join(' ') }}
 
 
             **The members will be** ${{ steps.plan.outlook }}${{ vars.bare.size() == 0 ? '' :

@@ -10,6 +10,7 @@ export async function provide(minors, say) {
   const { createBinaryFinder } = await import('../dist/lab/programs/binaries.js')
   const finder = createBinaryFinder({ onProgress: say })
   const fetched = async () => {
+    await provideObjectStore('seaweedfs', say)
     await finder.temporal()
     await finder.temporalTestServer()
     for (const minor of minors.filter((each) => each !== '3.4')) await finder.etcd(minor)
@@ -27,6 +28,13 @@ export async function provide(minors, say) {
   }
   const [browser] = await Promise.all([installed(), fetched()])
   return browser
+}
+
+/** Provides a server with the interface of S3. */
+export async function provideObjectStore(kind, say) {
+  const { provideStore } = await import('../dist/lab/programs/store-programs.js')
+  const why = await provideStore(kind, say)
+  if (why !== undefined) say(`The tests of backups in S3 are skipped. ${why}`)
 }
 
 /** Provides Redis, which only the campaign needs. */

@@ -4,6 +4,7 @@ const { default: Sequencer } = require('@jest/test-sequencer')
 const longest = [
   'test/chat/',
   'test/hosts/',
+  'test/process/continuous.',
   'test/odd/sample.',
   'test/process/report.',
   'test/process/cuts.',

@@ -59,6 +59,8 @@ import { recordEvidence } from './put-on-record.ts'
 
 export interface ActivityOptions extends BeginOptions {
   readonly catalogue: ReadonlyMap<string, Action>
+  /** Runs the continuous backup of a cluster. */
+  readonly storeChanges: (cluster: string) => Promise<void>
   readonly marks: Pick<Marks, 'serve' | 'whyNotAlone'>
   /** Reads the figures of a recovery from the record. */
   readonly recovery: (key: string) => Promise<Recovery | undefined>
@@ -78,6 +80,7 @@ export interface OwnActivities {
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
   readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
   readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound>
+  readonly 'quorate.changes': (cluster: string) => Promise<void>
   readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void>
   readonly 'quorate.probe': (request: MonitorRequest) => Promise<Availability | null>
   readonly 'quorate.watch': (request: MonitorRequest) => Promise<Availability | null>
@@ -106,6 +109,10 @@ export function createActivities(
     'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),
     'quorate.marks': (request) =>
       withRedaction(() => withHeartbeat((signal) => options.marks.serve(request, signal))),
+    'quorate.changes': (cluster) =>
+      withRedaction(() =>
+        options.storeChanges(cluster).catch((error: unknown) => Promise.reject(afterShutdown(error))),
+      ),
     'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
     'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
     'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),

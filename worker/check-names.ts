@@ -12,7 +12,7 @@ import { summaryOf } from '../workflows/interpreter/summary.ts'
 import { knownValues } from '../workflows/plan/plan-knowledge.ts'
 import type { StartContext, StepAtStart } from '../workflows/plan/steps-at-start.ts'
 import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
-import { knownTexts, namedInputsOf, namesWorker, type NamingAction } from './named-inputs.ts'
+import { knownTexts, namedInputsOf, namesPlace, type NamingAction } from './named-inputs.ts'
 
 /** All that the names in a runbook can refer to. */
 export interface NamesOfWorker {
@@ -71,7 +71,7 @@ class NameCheck {
     const [cluster = ''] = knownTexts(step.with['cluster'], here).texts
     for (const [input, kind] of namedInputsOf(action))
       for (const name of knownTexts(step.with[input] ?? defaultOf(action, input), here).texts) {
-        if (namesWorker(action.name, input, name)) continue
+        if (namesPlace(action.name, input, name)) continue
         const why = await this.#whyUnknown(kind, name, cluster, `${input} of ${action.name}`)
         if (why !== undefined) yield why
       }

@@ -43,6 +43,8 @@ export interface Configuration {
   readonly listen?: WorkerAddress
   /** The time that a stopping worker waits for a member that is down. */
   readonly stopWaitMs: number
+  /** False if the worker runs no continuous backup, whatever the inventory says. */
+  readonly continuousBackup: boolean
 }
 
 export interface WorkerAddress {
@@ -104,6 +106,7 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     remindAfterMs: data.QUORATE_REMIND,
     ...(data.QUORATE_LISTEN !== undefined && { listen: data.QUORATE_LISTEN }),
     stopWaitMs: data.QUORATE_STOP_WAIT,
+    continuousBackup: data.QUORATE_CONTINUOUS_BACKUP !== 'off',
   }
 }
 
@@ -159,6 +162,11 @@ const settings = z.object({
   QUORATE_HEARTBEAT_TIMEOUT: duration('QUORATE_HEARTBEAT_TIMEOUT', '10s'),
   QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
   QUORATE_STOP_WAIT: duration('QUORATE_STOP_WAIT', '5m', { least: 0, most: 86_400_000, rule: '0s to 24h' }),
+  QUORATE_CONTINUOUS_BACKUP: z
+    .enum(['on', 'off'], {
+      error: ({ input }) => `QUORATE_CONTINUOUS_BACKUP is "${String(input)}", but must be on or off.`,
+    })
+    .optional(),
   QUORATE_LISTEN: listenAddress.optional(),
   QUORATE_LOG: z
     .enum(['text', 'json'], {

@@ -63,6 +63,11 @@ export const secretsOf = cached(({ hosts, clusters }: Inventory): readonly Inven
     ...Object.values(clusters).flatMap(({ name, tls, backup, auth }) => [
       ...key(`clusters.${name}.tls.key`, tls?.key),
       ...key('age identity', backup?.identity),
+      ...(backup?.places ?? []).flatMap(({ host, s3 }) =>
+        (['accessKey', 'secretKey', 'sessionToken'] as const).flatMap((field) =>
+          word(`${field} of the place ${host}`, s3?.[field]),
+        ),
+      ),
       ...(auth ? [{ key: auth.password, learn: () => readPassword(name, auth) }] : []),
     ]),
   ]

@@ -1,5 +1,6 @@
 import type { RunRow } from '../audit/record/store.ts'
 import { packageVersion } from '../activities/common/package-root.ts'
+import type { WholeTimes } from '../activities/etcd/changes/continuous.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { isReady, type WorkerHealth } from './health.ts'
 import type { OpenRunSeen } from './open-runs.ts'
@@ -13,6 +14,8 @@ export interface GaugedState {
   readonly clusters: readonly Cluster[]
   readonly facts: readonly UpkeepFact[] | undefined
   readonly runs: readonly OpenRunSeen[] | undefined
+  /** For each cluster with a continuous backup, the time up to which each place is whole. */
+  readonly changes?: ReadonlyMap<string, WholeTimes> | undefined
   readonly breakGlass: boolean
 }
 
@@ -82,6 +85,13 @@ export async function createWorkerMetrics() {
     'Days until the first certificate expires.',
     'cluster',
   )
+  const continuous = gauge('cluster_changes_info', 'A place of a continuous backup.', 'cluster', 'place')
+  const lag = gauge(
+    'cluster_changes_lag_seconds',
+    'Time since the continuous backup was whole.',
+    'cluster',
+    'place',
+  )
   const version = packageVersion()
   const runbookLabel = boundedLabel()
 
@@ -97,6 +107,13 @@ export async function createWorkerMetrics() {
       const tls = Object.values(etcd).some(({ scheme, peerScheme }) => [scheme, peerScheme].includes('https'))
       cluster.set({ cluster: name, kind, tls: String(tls) }, 1)
     }
+    for (const { name, backup } of clusters)
+      for (const { host: place, readOnly } of backup?.continuous ? backup.places : []) {
+        if (place === undefined || readOnly) continue
+        continuous.set({ cluster: name, place }, 1)
+        const wholeMs = state.changes?.get(name)?.[place]
+        if (wholeMs !== undefined) lag.set({ cluster: name, place }, Math.max(0, nowMs - wholeMs) / 1000)
+      }
     const names = new Set(clusters.map(({ name }) => name))
     for (const { kind, cluster: name, atMs, endsMs } of facts?.filter((one) => names.has(one.cluster)) ??
       []) {

@@ -1,5 +1,5 @@
 import type { Action, NameKind } from '../activities/engine/action/action.ts'
-import { workersMachine } from '../dsl/inventory/workers-machine.ts'
+import { isNoHost } from '../dsl/inventory/backup-settings.ts'
 import type { ActionSpec } from '../dsl/program/action-spec.ts'
 import type { Json, Template } from '../dsl/program/program.ts'
 import { isJsonList, isJsonMap, own, recordOf } from '../dsl/util/json.ts'
@@ -37,14 +37,14 @@ const special: Readonly<Record<string, NamedInputs>> = {
   'snapshot.distribute': { to: 'host' },
 }
 
-/** These inputs name a host, or the worker's machine. */
+/** These inputs name a host, a bucket or the worker's machine. The action checks the last two. */
 const places: Readonly<Record<string, string>> = {
   'recover.plan': 'snapshotHost',
   'snapshot.distribute': 'host',
 }
 
-export const namesWorker = (action: string, input: string, value: string): boolean =>
-  value === workersMachine && own(places, action) === input
+export const namesPlace = (action: string, input: string, value: string): boolean =>
+  isNoHost(value) && own(places, action) === input
 
 /** The inputs of an action whose values have to be known to the worker. */
 export const namedInputsOf = cached(({ name, names, input }: NamingAction): readonly [string, NameKind][] =>

@@ -18,11 +18,13 @@ import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { startCollecting } from './collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './configuration.ts'
+import { keepContinuousBackups, storeChanges } from './continuous-backup.ts'
 import { ownLocks } from './holder.ts'
 import { loadInventory } from './inventory.ts'
 import { shareInventory } from './inventory-shared.ts'
 import { learnChannels, learnInventory } from './known-secrets.ts'
 import { Marks } from './marks.ts'
+import { notifyChannels } from './notify.ts'
 import { type OpenRecord, openRecord } from './open-record.ts'
 import { loadPolicy } from './policy.ts'
 import { loadOwn } from './own-actions.ts'
@@ -157,6 +159,18 @@ async function serve(
     activities: createActivities({
       ...shared,
       environment,
+      storeChanges: async (cluster) =>
+        configuration.continuousBackup
+          ? storeChanges(cluster, {
+              client,
+              environment,
+              say,
+              notify: (request) =>
+                notifyChannels(request, () => channelsOf(configuration), {
+                  ui: uiUrl ? shared.ui : undefined,
+                }),
+            })
+          : undefined,
       marks,
       refuseOutdated,
       hooks: [stopping.hook, logSteps(log), ...(watching ? [watching.steps] : [])],
@@ -184,8 +198,15 @@ async function serve(
     say,
     onEnded: (row) => logRunEnd(row, log),
   })
-  const listing = keepCatalogue({ ...shared, inventory: () => environment.inventory() })
-  const ended = runThenClose(worker, [marks.keep(), listing, environment, collecting, record, connection])
+  const inventoryNow = () => environment.inventory()
+  const keepers = [
+    marks.keep(),
+    keepCatalogue({ ...shared, inventory: inventoryNow }),
+    ...(configuration.continuousBackup
+      ? [keepContinuousBackups({ client, taskQueue, heartbeatTimeoutMs, inventory: inventoryNow, say })]
+      : []),
+  ]
+  const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])
   ended.catch(() => undefined)
   const stop = async (): Promise<void> => {
     watching?.stopping()

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@temporalio/client'
+import { collect, inOrder } from '../activities/common/in-order.ts'
 import type { RecordPort } from '../activities/engine/action/record.ts'
 import type { Hosts } from '../activities/host/ssh/hosts.ts'
 import type { Archive } from '../audit/record/archive.ts'
@@ -7,12 +8,13 @@ import type { Cluster, Inventory } from '../dsl/inventory/inventory.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { answerWithin } from './answer-within.ts'
 import type { Configuration, WorkerAddress } from './configuration.ts'
+import { continuousClusters, readWholeTimes } from './continuous-backup.ts'
 import { followRecord, type RecordFollower } from './follow-record.ts'
 import { keepChecking, readiness, type WorkerHealth } from './health.ts'
 import { listen, type ListenerAnswer } from './listen.ts'
 import type { WorkerLog } from './log.ts'
 import { measureHosts, measureRecord, measureSteps } from './measure.ts'
-import { createWorkerMetrics } from './metrics.ts'
+import { createWorkerMetrics, type GaugedState } from './metrics.ts'
 import { type OpenRunSeen, readOpenRuns } from './open-runs.ts'
 import type { AroundStep } from './step-hooks.ts'
 
@@ -47,13 +49,21 @@ export async function startWatching(
   const end = new AbortController()
   let clusters: readonly Cluster[] = []
   let openRuns: (() => Promise<readonly OpenRunSeen[] | undefined>) | undefined
+  let wholeTimes: (() => Promise<GaugedState['changes']>) | undefined
   let failedWriteMs = -Infinity
   let isFollowing = true
 
   const metricsPage = async (): Promise<ListenerAnswer> => {
-    const runs = await openRuns?.()
+    const [runs, changes] = await Promise.all([openRuns?.(), wholeTimes?.()])
     const facts = isFollowing ? follower.facts() : undefined
-    const text = await metrics.text({ health, clusters, facts, runs, breakGlass: breakGlass !== undefined })
+    const text = await metrics.text({
+      health,
+      clusters,
+      facts,
+      runs,
+      changes,
+      breakGlass: breakGlass !== undefined,
+    })
     return { status: 200, text, type: 'text/plain; version=0.0.4; charset=utf-8' }
   }
   const listener = await listen(
@@ -75,6 +85,10 @@ export async function startWatching(
       }),
     async polling({ client, archive, inventory }) {
       openRuns = sparingly(() => readOpenRuns(client, taskQueue))
+      const timesOf = async (name: string) => [name, await readWholeTimes(client, name)] as const
+      wholeTimes = sparingly(
+        async () => new Map(await collect(inOrder(continuousClusters(clusters), 16, timesOf))),
+      )
       const checks = {
         temporal: () => client.workflowService.describeNamespace({ namespace }),
         async record() {

@@ -139,6 +139,7 @@ function workerOf(taskQueue: string): Promise<Worker> {
         heartbeatTimeoutMs: 5000,
         channels: () => Promise.resolve({}),
         ui: { base: '', namespace: 'default', taskQueue: 'quorate' },
+        storeChanges: async () => undefined,
         marks: { serve: async () => ({}), whyNotAlone: async () => undefined },
         recovery: async () => undefined,
         say: () => undefined,

@@ -4,6 +4,7 @@
  */
 export { quorateActivity } from './run/elsewhere.ts'
 export { quorateCatalogue } from './catalogue/catalogue.ts'
+export { quorateContinuousBackup } from './backup/continuous-backup.ts'
 export { quorateFleet } from './fleet/fleet.ts'
 export { quorateLock } from './run/lock.ts'
 export { quoratePlan } from './plan/plan-workflow.ts'

@@ -68,7 +68,7 @@ const formerNames: ReadonlyMap<string, string> = new Map([
  * Source: kubernetes, pkg/kubeapiserver/default_storage_factory_builder.go, `SpecialDefaultResourcePrefixes`, and
  * `KeyRootFunc` in staging/src/k8s.io/apiserver/pkg/registry/generic/registry/store.go.
  */
-function objectIn(key: string): { readonly kind: string; readonly name: string } | undefined {
+export function objectIn(key: string): { readonly kind: string; readonly name: string } | undefined {
   const [, , first = '', ...rest] = key.split('/')
   if (first === '' || rest.length === 0) return undefined
   if (first === 'services' && rest.length === 3)

@@ -27,6 +27,9 @@ export class RecoveryCollector {
   /** The inputs of the actions that have begun, by step. */
   readonly #inputs = new Map<string, Fields>()
   #snapshot: Fields | undefined
+  #point: Fields | undefined
+  /** The path of the snapshot that the run has made for that state. */
+  #changed: unknown
   #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
   #source: RecoverySource | undefined
   /** The attempts to put that data in place, without those that are known to have had no effect. */
@@ -101,6 +104,8 @@ export class RecoveryCollector {
       this.#apiReadyMs ??= atMs
     if (action === 'snapshot.distribute')
       this.#snapshot = { host: input['host'], path: input['path'], backups: output['backups'] }
+    if (action === 'backup.point') this.#point = output
+    if (action === 'changes.apply') this.#changed = output['path']
     if (action === 'survivor.try') this.#tried(String(input['host']), output)
     if (this.#source === undefined) return
     if (action === 'dir.deactivate') this.#source = { ...this.#source, undone: true }
@@ -125,13 +130,17 @@ export class RecoveryCollector {
     const backup = [...this.#latest.backups, ...backupsShape.parse(backups)].find(
       (one) => one.host === host && one.path === path,
     )
+    const point = path === this.#changed || path === this.#point?.['path'] ? this.#point : undefined
+    const { host: from = host, path: file = path, takenAt = backup?.takenAt, wholeUntil } = point ?? {}
+    const reached = numberIn(point?.['revision']) ?? revision
     return {
       kind: 'snapshot',
-      place: `${String(host)}:${String(path)}`,
-      revision,
-      takenMs: numberIn(Date.parse(backup?.takenAt ?? '')),
+      place: `${String(from)}:${String(file)}`,
+      revision: reached,
+      takenMs: numberIn(Date.parse(String(takenAt))),
+      ...(Boolean(wholeUntil) && { wholeUntilMs: numberIn(Date.parse(String(wholeUntil))) }),
       undone: false,
-      ...snapshotLoss(this.#latest, revision, backup),
+      ...snapshotLoss(this.#latest, reached, backup),
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { Command } from '../command.ts'
 import { actions } from './actions.ts'
 import { auditCommands } from './audit/all.ts'
+import { backups } from './backups.ts'
 import { chatopsCommands } from './chatops/all.ts'
 import { cancel, decisions } from './decisions.ts'
 import { completionCommand } from './completion.ts'
@@ -57,6 +58,7 @@ export const commands: readonly Command[] = [
   ...chatopsCommands,
   ...auditCommands.map((command) => orLocal('lists', command)),
   orLocal('continues', cancel),
+  backups,
   inventoryDiscover,
   inventoryCheck,
   orLocal('lists', inventoryDiff),

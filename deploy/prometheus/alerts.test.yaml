@@ -240,3 +240,24 @@ tests:
               labels: '{alertname="QuorateCertificateExpiresNow", severity="critical", cluster="prod"}',
               value: 1,
             }
+  - name: one place of a continuous backup is well, one is behind, and one has never begun
+    interval: 1m
+    input_series:
+      - { series: 'quorate_worker_ready{instance="a"}', values: '1x20' }
+      - { series: 'quorate_cluster_changes_info{cluster="prod", place="well"}', values: '1x20' }
+      - { series: 'quorate_cluster_changes_info{cluster="prod", place="behind"}', values: '1x20' }
+      - { series: 'quorate_cluster_changes_info{cluster="prod", place="never"}', values: '1x20' }
+      - { series: 'quorate_cluster_changes_lag_seconds{cluster="prod", place="well"}', values: '2x20' }
+      - { series: 'quorate_cluster_changes_lag_seconds{cluster="prod", place="behind"}', values: '0+60x20' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - {
+              labels: '{alertname="QuorateChangesBehind", severity="warning", cluster="prod", place="behind"}',
+              value: 1,
+            }
+          - {
+              labels: '{alertname="QuorateChangesBehind", severity="warning", cluster="prod", place="never"}',
+              value: 1,
+            }

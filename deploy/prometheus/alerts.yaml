@@ -96,6 +96,16 @@ groups:
           summary: No good backup of {{ $labels.cluster }} is known.
           action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}`, and schedule it.
 
+      - alert: QuorateChangesBehind
+        expr: >-
+          min by (cluster, place) (quorate_cluster_changes_lag_seconds) > 60
+          or (max by (cluster, place) (quorate_cluster_changes_info) unless on (cluster, place) quorate_cluster_changes_lag_seconds)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The continuous backup of {{ $labels.cluster }} to {{ $labels.place }} is behind, or its state is unknown.
+          action: Run `quorate backups {{ $labels.cluster }}`, and read the logs of the workers.
+
       - alert: QuorateDrillOld
         expr: min by (cluster) (quorate_cluster_drill_age_seconds) > 35 * 86400
         labels: { severity: warning }

@@ -6,7 +6,7 @@ import {
   isLoopback,
   normalAddress,
 } from '../util/address.ts'
-import { durationHint, parseDuration } from '../util/duration.ts'
+import { backupComplaints, type BackupSource } from './backup-settings.ts'
 import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './etcd-layout.ts'
 import type { JoinedParts } from './inventory-parts.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
@@ -172,17 +172,14 @@ function checkCluster(check: Check, name: string, cluster: ClusterSource): void 
   if (cluster.tls) checkTls(check, name, cluster.tls)
 }
 
-function checkBackup(
-  check: Check,
-  name: string,
-  { host, maxAge }: NonNullable<ClusterSource['backup']>,
-): void {
-  const path = ['clusters', name, 'backup']
-  if (host !== undefined && check.inventory.hosts[host] === undefined)
-    complain(check, [...path, 'host'], unknownHost(check, host))
-  if (maxAge === undefined || parseDuration(maxAge) !== undefined) return
-  const message = `"${maxAge}" is not a duration.`
-  complain(check, [...path, 'maxAge'], { code: 'WRONG_VALUE', message, hint: durationHint(maxAge) })
+function checkBackup(check: Check, name: string, backup: BackupSource): void {
+  const at = ['clusters', name, 'backup']
+  const places = Object.entries(backup.places).map(([place, { host }]) => ({ path: ['places', place], host }))
+  for (const { path, host } of [{ path: [], host: backup.host }, ...places])
+    if (host !== undefined && check.inventory.hosts[host] === undefined)
+      complain(check, [...at, ...path, 'host'], unknownHost(check, host))
+  for (const { path, ...complaint } of backupComplaints(backup))
+    complain(check, [...at, ...path], { code: 'WRONG_VALUE', ...complaint })
 }
 
 /** Checks the hosts of other systems that must know the members. */

@@ -8,10 +8,9 @@ import {
   type InventorySource,
   type SshSource,
 } from './inventory-schema.ts'
-import { parseDuration } from '../util/duration.ts'
+import { backupFrom } from './backup-settings.ts'
 import {
   type AfterSteps,
-  type BackupStore,
   type ClientTls,
   type Cluster,
   type EtcdAuth,
@@ -188,19 +187,6 @@ function filesOf({ ca, cert, key }: NonNullable<ClusterSource['tls']>, resolve: 
 function authFrom({ user, password }: NonNullable<ClusterSource['auth']>, resolve: Resolve): EtcdAuth {
   const [, path] = /^file:(.+)$/.exec(password) ?? []
   return { user, password: path === undefined ? password : `file:${resolve(path)}` }
-}
-
-function backupFrom(source: NonNullable<ClusterSource['backup']>, resolve: Resolve): BackupStore {
-  const { host, directory, recipients, identity, keep, maxAge } = source
-  const keepMs = maxAge === undefined ? undefined : parseDuration(maxAge)
-  return {
-    ...(host !== undefined && { host }),
-    directory: directory ?? '/var/lib/quorate/backups',
-    recipients,
-    ...(identity !== undefined && { identity: resolve(identity) }),
-    keepCount: keep,
-    ...(keepMs !== undefined && { keepMs }),
-  }
 }
 
 function afterFrom(after: ClusterSource['after']): AfterSteps {

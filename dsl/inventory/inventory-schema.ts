@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { backupSchema } from './backup-settings.ts'
 
 /** The structure of an inventory's source. Keys are optional if they have a default or can be set in `defaults`. */
 
@@ -173,18 +174,6 @@ const auth = z.strictObject({
     .regex(/^(env|file):.+/, { error: 'Write a reference to the password: env:NAME or file:PATH.' }),
 })
 
-const backup = z.strictObject({
-  host: z.string().describe('The host that stores backups. Default: the host of the member.').optional(),
-  directory: absolute.optional(),
-  recipients: z
-    .array(z.string().min(1))
-    .describe('The age recipients for which backups are encrypted.')
-    .default([]),
-  identity: file('File with the age identity that decrypts backups').optional(),
-  keep: z.int().min(1).describe('How many verified backups are kept regardless of their age.').default(7),
-  maxAge: z.string().describe('Other backups are deleted when they are older: "720h".').optional(),
-})
-
 const after = z
   .strictObject({
     haproxy: z
@@ -272,7 +261,7 @@ export const inventorySchema = z.strictObject({
         tls: tls.describe('The certificates for connections to members.').optional(),
         auth: auth.describe("A user in etcd's access control.").optional(),
         binaries: file('Directory with one subdirectory of programs for each version of etcd').optional(),
-        backup: backup.describe('Where backups are stored, and for how long.').optional(),
+        backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         probe: z
           .boolean()
           .describe(

@@ -1,3 +1,4 @@
+import type { BackupStore } from './backup-settings.ts'
 import { bracketed } from '../util/address.ts'
 import type { Values } from '../util/json.ts'
 
@@ -150,21 +151,6 @@ export interface EtcdAuth {
   readonly user: string
   /** A reference to the password: `env:NAME` or `file:PATH`. */
   readonly password: string
-}
-
-/** Where backups are stored, and for how long. */
-export interface BackupStore {
-  /** Default: the host of the member. */
-  readonly host?: string
-  readonly directory: string
-  /** The age recipients for which backups are encrypted. If empty, backups are not encrypted. */
-  readonly recipients: readonly string[]
-  /** A file on the worker's machine with the age identity that decrypts backups. */
-  readonly identity?: string
-  /** How many verified backups are kept regardless of their age. */
-  readonly keepCount: number
-  /** Older backups are deleted, except the newest `keepCount`. */
-  readonly keepMs?: number
 }
 
 /** Other systems that must know the members of the cluster. Each kind has its own action. */

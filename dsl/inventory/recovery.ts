@@ -34,6 +34,8 @@ export interface RecoverySource {
   readonly place: string
   readonly revision?: number | undefined
   readonly takenMs?: number | undefined
+  /** With a continuous backup: the data has every write that was acknowledged before this time. */
+  readonly wholeUntilMs?: number | undefined
   /** A rollback took the data away again. */
   readonly undone: boolean
   /** The revisions of a snapshot, or the log entries of a survivor, that are known to be lost. */
@@ -110,7 +112,7 @@ function resumedText({ resumed: { earliestMs, latestMs }, apiReadyMs }: Recovery
 
 function sourceWording({ source, stopped }: Recovery): Wording {
   if (source === undefined) return ['nothing: the run replaced no data.']
-  const { kind, place, revision, takenMs, undone } = source
+  const { kind, place, revision, takenMs, wholeUntilMs, undone } = source
   const age =
     takenMs === undefined
       ? 'its age is not known'
@@ -118,8 +120,11 @@ function sourceWording({ source, stopped }: Recovery): Wording {
   return [
     kind === 'snapshot' ? 'the snapshot ' : 'the data of the survivor ',
     { quoted: place },
-    revision === undefined ? '' : `, revision ${revision}`,
+    revision === undefined || wholeUntilMs !== undefined ? '' : `, revision ${revision}`,
     kind === 'snapshot' ? `, ${age}.` : ', as the member left it.',
+    wholeUntilMs === undefined
+      ? ''
+      : ` With the continuous backup, the data is whole up to ${utc(wholeUntilMs)}, revision ${revision}.`,
     undone ? ' The rollback took it away again.' : '',
   ]
 }

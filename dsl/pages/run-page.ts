@@ -35,6 +35,11 @@ export const reportPage = (base: string, run: string): string =>
   `${base.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
 
 /** The part of a Temporal query that leaves out the workflows that only serve runs. */
-export const withoutHelpers = ['quorateLock', 'quorateActivity', 'quorateCatalogue']
+export const withoutHelpers = [
+  'quorateLock',
+  'quorateActivity',
+  'quorateCatalogue',
+  'quorateContinuousBackup',
+]
   .map((type) => `WorkflowType != "${type}"`)
   .join(' AND ')

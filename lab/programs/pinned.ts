@@ -207,3 +207,9 @@ function wheel(
   if (tag === undefined || sha256 === undefined) return undefined
   return { project, version, tag, sha256 }
 }
+
+/** Packages of conda-forge. Garage has no versions and no object lock, and refuses newer checksums. */
+export const objectStores = {
+  seaweedfs: { program: 'weed', version: '4.18' },
+  garage: { program: 'garage', version: '2.2.0' },
+} as const

@@ -101,15 +101,10 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     writeFileSync(path, bytes)
   }
   const cases: readonly (readonly [string, (path: string) => void, RegExp])[] = [
-    ['truncated', (path) => truncateSync(path, 10_000), /incomplete: it is 10000 bytes long/],
+    ['truncated', (path) => truncateSync(path, 10_000), /is cut off: it has 10000 bytes/],
     ['corrupt in one bit', flip, /SHA-256 is [0-9a-f]{64}, and its last 32 bytes say [0-9a-f]{64}/],
     ['followed by another byte', (path) => appendFileSync(path, 'x'), /the snapshot is incomplete/],
-    [
-      'a bare database',
-      (path) => truncateSync(path, readFileSync(path).length - 32),
-      /has no checksum: .* openssl dgst -sha256 -binary /,
-    ],
-    ['a text file', (path) => writeFileSync(path, 'hello'), /the snapshot is incomplete/],
+    ['a text file', (path) => writeFileSync(path, 'hello'), /is not a snapshot of etcd/],
   ]
   test.each(cases)(
     '%s',

@@ -6,7 +6,13 @@ import { parseArgs } from 'node:util'
 import { makeReady } from '../../cli/setup.mjs'
 import { jest, root, tallyText, total } from '../jest.mjs'
 import { keepFilesInMemory } from '../memory.mjs'
-import { provide, provideForDeploying, providePrometheus, provideRedis } from '../provide.mjs'
+import {
+  provide,
+  provideForDeploying,
+  provideObjectStore,
+  providePrometheus,
+  provideRedis,
+} from '../provide.mjs'
 
 const help = `npm run campaign -- [--minutes N] [--seed S] [--only PATTERN]
 
@@ -42,6 +48,7 @@ async function main(options) {
   await makeReady(root, say)
   const browser = await provide(['3.6', '3.5', '3.7', '3.4'], say)
   await provideRedis(say)
+  await provideObjectStore('garage', say)
   await provideForDeploying(say)
   await providePrometheus(say)
   const environment = {

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { planRun } from '../../client/plan-run.ts'
-import { sampled } from '../support/breadth.ts'
+import { campaignTest, sampled } from '../support/breadth.ts'
 import { endOf } from '../support/end-of-run.ts'
 import { corruptValue } from '../support/wrong-data.ts'
 import {
@@ -50,6 +50,9 @@ const rows: readonly Row[] = [
   ['etcd-after-change', () => ({})],
   ['etcd-fence-returned', () => ({})],
   ['etcd-restore-snapshot', () => ({})],
+  ['etcd-restore-to-time', () => ({})],
+  ['etcd-restore-keys', () => ({ key: 'never-written' })],
+  ['etcd-undo-keys', () => ({ host: 'h1', path: '/nowhere' })],
   ['etcd-restore-survivor', () => ({})],
   ['kubernetes-restore', () => ({})],
   ['etcd-expand', () => ({ hosts: ['h4', 'h5'], ask: false, ...quick })],
@@ -73,12 +76,12 @@ const rows: readonly Row[] = [
   ['etcd-readdress-rolling', () => ({ addresses: ['h1=10.87.255.1'] })],
   ['etcd-reconfigure', () => ({ settings: ['quota-backend-bytes=3000000000'], soak: '200ms' })],
 ]
-/** Runs last, because it repairs the cluster. */
+/** Runs after those, because it repairs the cluster. */
 const repair: Row = ['etcd-replace-member', (member) => ({ member, to: 'h5', ...quick })]
 
 test('the table contains every runbook of the library', () => {
   const library = readdirSync(join(__dirname, '../../runbooks')).filter((file) => /^[^.]+\.yaml$/.test(file))
-  const tried = new Set([...rows, repair].map(([name]) => `${name}.yaml`))
+  const tried = new Set([...rows, repair, ['etcd-stop-cluster']].map(([name]) => `${name}.yaml`))
   expect([...tried].toSorted()).toEqual(library.toSorted())
 })
 
@@ -114,5 +117,16 @@ describe.each(sampled(faults))('a member that %s', (_what, fault) => {
     const members = await membersNow(world)
     expect(new Set(members.map(({ hash }) => hash)).size).toBe(1)
     expect(members.length).toBeGreaterThanOrEqual(3)
+  })
+
+  campaignTest('etcd-stop-cluster, after which etcd-recover starts them again', async () => {
+    const inputs = { cluster: 'demo' }
+    for (const runbook of ['etcd-stop-cluster', 'etcd-recover']) {
+      const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
+      expect([verdict.kind, await endOf(await startRun(world.connection, runbook, inputs))]).toEqual([
+        'ready',
+        'done',
+      ])
+    }
   })
 })

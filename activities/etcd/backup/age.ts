@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
 import { Decrypter, Encrypter } from 'age-encryption'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { readText } from '../../common/text-file.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
@@ -66,6 +67,22 @@ export async function decryptWith(identityFile: string): Promise<Transform> {
         }),
     )
 }
+
+/** `where` names what is encrypted. Throws `RefusedError` without an identity. */
+export async function decryption(
+  { name, backup }: Pick<Cluster, 'name' | 'backup'>,
+  where: string,
+): Promise<Transform> {
+  if (backup?.identity !== undefined) return decryptWith(backup.identity)
+  throw new RefusedError(
+    `${where} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
+    { precondition: 'snapshot-decryptable' },
+  )
+}
+
+/** Returns the encryption that the inventory asks for, if it does. */
+export const encryption = ({ backup }: Pick<Cluster, 'backup'>): Transform | undefined =>
+  backup === undefined || backup.recipients.length === 0 ? undefined : encryptedTo(backup.recipients)
 
 type Ciphering = (stream: ReadableStream<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>
 

@@ -1,10 +1,7 @@
 import { createHash } from 'node:crypto'
-import { basename } from 'node:path/posix'
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { encryptedTo } from './age.ts'
-import type { BackupManifest } from './manifest.ts'
+import { encryption } from './age.ts'
 import { loginReadable } from './etcdctl-access.ts'
 import {
   backupSource,
@@ -14,11 +11,10 @@ import {
   recipientsValid,
   sourceHosts,
 } from './preconditions.ts'
-import { sendFile } from './send-file.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
-import { type BackupPlace, findBackups, ownDirectory } from './store.ts'
+import { directoriesOf, ownDirectory, writtenPlaces } from './store.ts'
 import { reportedFacts } from './view.ts'
-import { writeManifest } from './write-manifest.ts'
+import { storeCopies, type Storing } from './store-copies.ts'
 import { yes } from '../../common/answer.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -32,7 +28,7 @@ import { wrongMembers } from '../inspect/judge-data.ts'
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in the backup directory of the inventory, or else in backups/ in the host's work directory. A backup for another host, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
+  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in every place of the inventory, or else in backups/ in the host's work directory. One place is enough; `missed` names those that failed. A copy in a bucket is read back. A backup for another host or a bucket, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -50,10 +46,10 @@ export const backup = defineAction({
     orOnMember: z
       .boolean()
       .default(false)
-      .describe("If the host for backups cannot take it, keep it in the work directory of the member's host"),
+      .describe("If no place for backups can take it, keep it in the work directory of the member's host"),
   }),
   output: z.strictObject({
-    host: z.string().describe('Host that has the backup'),
+    host: z.string().describe('The first host that has the backup, or @NAME for a bucket'),
     path: z.string().describe('Path of the backup on that host'),
     manifest: z.string().describe('Path of its manifest on that host'),
     from: z.string().describe('Member that the snapshot was taken from'),
@@ -77,9 +73,11 @@ export const backup = defineAction({
       .describe('Members whose data differs from most members and from this backup: replace them'),
     encrypted: z.boolean().describe('The file is encrypted to the recipients of the inventory'),
     takenAt: z.string().describe('Time of the snapshot in UTC'),
+    copies: z.array(z.string()).describe('All its copies, HOST:PATH'),
+    missed: z.array(z.string()).describe('Why a place has no copy, one sentence each'),
   }),
   example: { cluster: 'demo', avoid: 'host-1' },
-  complete: (given) => ({ differing: [], ...given }),
+  complete: (given) => ({ differing: [], copies: [], missed: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
   copiesData: ({ cluster }) => ({ cluster, by: 'backup' }),
@@ -92,32 +90,25 @@ export const backup = defineAction({
     const differing = [...wrongMembers(held, seen.quorum)]
     const isAstray = asked.orOnMember && (await canStore(asked, context)).is !== 'yes'
     const sources = await sourcesOf(context, seen, { hosts: sourceHosts(cluster, avoid), differing })
-    const { member, place, staying, taken } = await fromFirstAble(sources, seen, async (source) => {
+    const begunAt = new Date().toISOString()
+    const { member, places, taken } = await fromFirstAble(sources, seen, async (source) => {
       const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
       if (room.is !== 'yes') return room.why
-      const at = placeFor(context, isAstray ? undefined : cluster.backup, source.host)
-      const stays = at.host === source.host && encrypt === undefined
+      const own = { host: source.host, directory: ownDirectory(context.host(source.host)) }
+      const named = isAstray
+        ? []
+        : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [source.host]))
+      const here = encrypt ? undefined : named.find(({ host }) => host === source.host)
       const snapshot = await takeSnapshot(context, {
+        ...(here ?? own),
         cluster,
-        host: source.host,
         dbSizeBytes: source.dbSizeBytes,
         prefix: name,
         tag: tagOf(context),
-        directory: stays ? at.directory : ownDirectory(context.host(source.host)),
       })
-      return { member: source, place: at, staying: stays, taken: snapshot }
+      return { member: source, places: named.length > 0 ? named : [own], taken: snapshot }
     })
-    const { backups } = await findBackups(context, name, [place])
-    const file = encrypt ? `${basename(taken.path)}.age` : basename(taken.path)
-    const earlier = backups.find(({ manifest }) => manifest.file === file && manifest.sha256 === taken.sha256)
-    if (earlier?.present) {
-      if (!staying) await forget(context, member.host, taken.path)
-      return { ...placed(earlier.manifest, earlier, `${earlier.path}.json`), differing }
-    }
-    const path = `${place.directory}/${file}`
-    const stored = staying ? taken : await storeAway(context, member.host, taken, { ...place, path }, encrypt)
-    const sequence = 1 + Math.max(0, ...backups.map(({ manifest }) => manifest.sequence))
-    const manifest: BackupManifest = {
+    const facts: Storing['facts'] = {
       quorate: 'backup/1',
       cluster: name,
       clusterId: seen.clusterId,
@@ -126,23 +117,31 @@ export const backup = defineAction({
       version: member.version,
       ...manifestFacts(taken),
       takenAt: new Date().toISOString(),
+      begunAt,
       run: context.run.id,
-      sequence,
-      file,
-      storedBytes: stored.sizeBytes,
-      storedSha256: stored.sha256,
       recipients: [...(cluster.backup?.recipients ?? [])],
     }
-    const written = await writeManifest(context, place, manifest)
-    if (!staying) await forget(context, member.host, taken.path)
+    const { copies, missed } = await storeCopies(context, places, {
+      from: member.host,
+      taken,
+      encrypt,
+      facts,
+    })
+    if (!copies.some(({ host, path }) => host === member.host && path === taken.path))
+      await forget(context, member.host, taken.path)
     await forgetLeftovers(context, name, Object.values(cluster.members))
-    return { ...placed(manifest, { host: place.host, path }, written), differing }
+    const [{ host, path, manifest }] = copies
+    return {
+      host,
+      path,
+      manifest: `${path}.json`,
+      ...reportedFacts(manifest),
+      differing,
+      copies: copies.map((copy) => `${copy.host}:${copy.path}`),
+      missed: [...missed],
+    }
   },
 })
-
-function encryption({ backup: store }: Cluster) {
-  return store === undefined || store.recipients.length === 0 ? undefined : encryptedTo(store.recipients)
-}
 
 /**
  * Returns the healthy voters with the right data: followers before the leader, then by lag and name. A host that already
@@ -200,31 +199,9 @@ async function fromFirstAble<Taken extends object>(
   })
 }
 
-function placeFor(context: ActionContext, store: Cluster['backup'], member: string): BackupPlace {
-  if (!store) return { host: member, directory: ownDirectory(context.host(member)) }
-  return { host: store.host ?? member, directory: store.directory }
-}
-
 /** Returns a short tag that is the same for every try of this step. */
 function tagOf(context: ActionContext): string {
   return createHash('sha256').update(jobKey(context)).digest('hex').slice(0, 10)
-}
-
-async function storeAway(
-  context: ActionContext,
-  member: string,
-  taken: TakenSnapshot,
-  to: { readonly host: string; readonly path: string },
-  encrypt: ReturnType<typeof encryption>,
-) {
-  return sendFile({
-    from: { host: context.host(member), path: taken.path },
-    to: { host: context.host(to.host), path: to.path },
-    sha256: taken.sha256,
-    signal: context.signal,
-    ...(encrypt && { through: encrypt }),
-    onProgress: (done) => context.progress({ text: 'storing', done, total: taken.sizeBytes, unit: 'bytes' }),
-  })
 }
 
 /** Removes the unencrypted snapshot from the member's host once the backup is stored elsewhere. */
@@ -236,12 +213,4 @@ async function forget(context: ActionContext, member: string, path: string): Pro
 function manifestFacts(taken: TakenSnapshot) {
   const { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 } = taken
   return { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 }
-}
-
-function placed(
-  manifest: BackupManifest,
-  { host, path }: { readonly host: string; readonly path: string },
-  manifestPath: string,
-) {
-  return { host, path, manifest: manifestPath, ...reportedFacts(manifest) }
 }

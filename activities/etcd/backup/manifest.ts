@@ -25,6 +25,8 @@ export const manifest = z.object({
   sha256: z.string(),
   /** Time in UTC by the worker's clock. */
   takenAt: z.string(),
+  /** Time before the snapshot began, by the same clock. */
+  begunAt: z.string().optional(),
   run: z.string(),
   /** One more than the highest `sequence` in the store. Orders backups whose revisions cannot be compared. */
   sequence: z.int(),
@@ -53,6 +55,8 @@ export function newestFirst<Kept extends { readonly manifest: BackupManifest }>(
   return backups.toSorted(({ manifest: a }, { manifest: b }) => {
     const byCluster = (latest.get(b.clusterId) ?? 0) - (latest.get(a.clusterId) ?? 0)
     if (byCluster !== 0) return byCluster
-    return b.revision - a.revision || b.sequence - a.sequence || (a.file < b.file ? 1 : -1)
+    return (
+      b.revision - a.revision || b.sequence - a.sequence || Number(a.file < b.file) - Number(a.file > b.file)
+    )
   })
 }

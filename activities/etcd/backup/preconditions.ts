@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { StorePlace } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -11,7 +12,8 @@ import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { encryptedTo } from './age.ts'
-import { ownDirectory } from './store.ts'
+import { pathIn } from './files.ts'
+import { ownDirectory, writtenPlaces } from './store.ts'
 
 interface OfCluster {
   readonly cluster: string
@@ -66,24 +68,33 @@ export const backupSource: Precondition<Backing> = {
 export const backupStore: Precondition<Omit<Backing, 'avoid'> & { readonly orOnMember: boolean }> = {
   name: 'backup-store-writable',
   requires:
-    'The host that the inventory names for backups answers, and has room in a writable directory, unless `orOnMember` is set.',
+    'One of the places for backups answers, and a host has room in a writable directory, unless `orOnMember` is set.',
   inputs: ['cluster', 'beforeDefragment', 'orOnMember'],
-  check: async (asked, context) => (asked.orOnMember ? yes : checkStore(asked, context)),
+  check: async (asked, context) => (asked.orOnMember ? yes : canStore(asked, context)),
 }
 
-/** Tells whether the host for backups can take one. Never throws because of that host. */
+/** Tells whether some place can take a backup. Never throws because of a place, and waits for none after a yes. */
 export async function canStore(asked: Omit<Backing, 'avoid'>, context: ActionContext): Promise<Answer> {
-  const seen = await attempt(() => checkStore(asked, context))
-  return 'why' in seen ? unknown(seen.why) : seen.value
+  const answers = writtenPlaces(clusterNamed(context.inventory, asked.cluster)).map(async (place) => {
+    const seen = await attempt(() => checkPlace(asked, place, context))
+    return 'why' in seen ? unknown(seen.why) : seen.value
+  })
+  const all = Promise.all(answers).then(allOf)
+  return Promise.race([all, ...answers.map(async (answer) => ((await answer).is === 'yes' ? yes : all))])
 }
 
-async function checkStore(
+async function checkPlace(
   { cluster: name, beforeDefragment }: Omit<Backing, 'avoid'>,
+  { host, directory, s3 }: StorePlace,
   context: ActionContext,
 ): Promise<Answer> {
   const cluster = clusterNamed(context.inventory, name)
-  const { host, directory = '' } = cluster.backup ?? {}
   if (host === undefined) return yes
+  if (s3)
+    return context
+      .bucket(name, host, context.signal)
+      .size(pathIn(directory, name))
+      .then(() => yes)
   const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
   // Without a status only the least room is checked. `backupSource` then refuses, unless the run starts members first.
   const status = await Promise.any(asked).catch(() => undefined)
@@ -117,12 +128,9 @@ export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBy
 export async function canTakeOn(context: ActionContext, asked: Backing, name: string): Promise<Answer> {
   const cluster = clusterNamed(context.inventory, asked.cluster)
   const [host, layout] = [context.host(name), layoutOn(cluster, name)]
-  const { backup: store } = cluster
-  const isStoredHere = store !== undefined && (store.host ?? name) === name
-  const directories = [
-    ...(isStoredHere ? [store.directory] : []),
-    ...(isStoredHere && store.recipients.length === 0 ? [] : [ownDirectory(host)]),
-  ]
+  const here = writtenPlaces(cluster).filter((place) => (place.host ?? name) === name)
+  const stays = here.length > 0 && cluster.backup?.recipients.length === 0
+  const directories = [...here.map(({ directory }) => directory), ...(stays ? [] : [ownDirectory(host)])]
   const etcdctl = serviceManager(layout.service).needsProgramsBrought ? '' : `${layout.binDir}/etcdctl`
   const seen = await attempt(async () => {
     const status = await statusOn(context, cluster.name, name)

@@ -1,15 +1,18 @@
 import { z } from 'zod'
-import type { BackupStore } from '../../../dsl/inventory/inventory.ts'
-import { defineAction } from '../../engine/action/action.ts'
+import { type BackupStore, isNoHost, type StorePlace } from '../../../dsl/inventory/backup-settings.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { attempt } from '../../common/failure.ts'
+import { directoryOf, filesAt } from './files.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { type Backup, findBackups, storePlaces, whyNotSound } from './store.ts'
+import { type Backup, directoriesOf, findBackups, whyNotSound, writtenPlaces } from './store.ts'
 import { hostsOf } from '../client/pool.ts'
 
 export const backupPrune = defineAction({
   name: 'backup.prune',
   title: 'remove old backups',
-  doc: 'Removes old backups of a cluster by the retention in the inventory. Reads the newest backups in full until `keep` of them are sound, and removes those older than the last of these. With `maxAge`, a removed backup must also be older than that. Removes nothing while there are fewer than `keep` sound backups. Does nothing if the inventory has no `backup`.',
+  doc: 'Removes old backups of a cluster by the retention in the inventory, in each place by itself. Reads the newest backups in full until `keep` of them are sound, and removes those older than the last of these. In a bucket it reads only until one is sound, and leaves what is locked. With `maxAge`, a removed backup must also be older than that. Removes nothing while there are fewer than `keep` sound backups. Does nothing if the inventory has no `backup`.',
   effect: 'destroy',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -17,8 +20,10 @@ export const backupPrune = defineAction({
     removed: z.array(z.string()).describe('Removed backups, HOST:PATH'),
     kept: z.array(z.string()).describe('Remaining backups, HOST:PATH, newest first'),
     why: z.string().describe('Why nothing was removed; "" if something was'),
+    problems: z.array(z.string()).describe('Why a place was passed over, or keeps more, one sentence each'),
   }),
   example: { cluster: 'demo' },
+  complete: (given) => ({ problems: [], ...given }),
   timeoutMs: 60 * 60_000,
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
@@ -27,27 +32,79 @@ export const backupPrune = defineAction({
       return {
         removed: [],
         kept: [],
+        problems: [],
         why: `The inventory has no \`backup\` for ${name}, so there is no retention.`,
       }
-    const { backups } = await findBackups(context, name, storePlaces(store, hostsOf(cluster)))
-    const sound: Backup[] = []
-    for (const backup of backups) {
-      if (sound.length === store.keepCount) break
-      if (sound.some((other) => isSameBackup(other, backup))) continue
-      if ((await whyNotSound(context, backup)) === '') sound.push(backup)
-    }
-    const outdated = whatGoes(backups, sound, store, Date.now())
-    for (const [at, { host, path }] of outdated.entries()) {
-      const argv = ['rm', '-f', '--', path, `${path}.json`]
-      await context.host(host).job(jobKey(context, String(at)), { argv }, { signal: context.signal })
-    }
-    return {
-      removed: outdated.map(placeOf),
-      kept: backups.filter((backup) => !outdated.includes(backup)).map(placeOf),
-      why: outdated.length > 0 ? '' : whyNothing(store, sound),
-    }
+    const places = writtenPlaces(cluster)
+    const pruned = await Promise.all(
+      places.map(async (place, at): Promise<Pruned> => {
+        const prune = () => prunePlace(context, cluster, { store, place, at })
+        const done = places.length === 1 ? { value: await prune() } : await attempt(prune)
+        return 'why' in done ? { removed: [], kept: [], why: '', problems: [done.why] } : done.value
+      }),
+    )
+    const removed = pruned.flatMap((one) => one.removed).map(placeOf)
+    const problems = pruned.flatMap((one) => one.problems)
+    const whys = new Set([...pruned.map(({ why }) => why), ...problems].filter(Boolean))
+    const kept = pruned.flatMap((one) => one.kept).map(placeOf)
+    return { removed, kept, problems, why: removed.length > 0 ? '' : [...whys].join(' ') }
   },
 })
+
+interface Pruned {
+  readonly removed: readonly Backup[]
+  readonly kept: readonly Backup[]
+  readonly why: string
+  readonly problems: readonly string[]
+}
+
+async function prunePlace(
+  context: ActionContext,
+  cluster: Cluster,
+  { store, place, at }: { readonly store: BackupStore; readonly place: StorePlace; readonly at: number },
+): Promise<Pruned> {
+  const { backups, unknown } = await findBackups(
+    context,
+    cluster.name,
+    directoriesOf(place, hostsOf(cluster)),
+  )
+  const sound: Backup[] = []
+  for (const backup of backups) {
+    if (sound.length === store.keepCount) break
+    if (sound.some((other) => isSameBackup(other, backup))) continue
+    // Each was read back when it was written, and a bucket charges for every reading.
+    const isTrusted = place.s3 !== undefined && sound.length > 0 && backup.present
+    if (isTrusted || (await whyNotSound(context, backup)) === '') sound.push(backup)
+  }
+  const [removed, locked]: [Backup[], Backup[]] = [[], []]
+  for (const [number, backup] of whatGoes(backups, sound, store, Date.now()).entries()) {
+    const isGone = await removeBackup(context, backup, at === 0 ? String(number) : `${at}.${number}`)
+    ;(isGone ? removed : locked).push(backup)
+  }
+  const stay = `${place.host} keeps ${locked.length} old backups: they are locked, or the key may not delete.`
+  return {
+    removed,
+    kept: backups.filter((backup) => !removed.includes(backup)),
+    why: locked.length > 0 ? '' : whyNothing(store, sound),
+    problems: [...unknown, ...(locked.length > 0 ? [stay] : [])],
+  }
+}
+
+/** Returns false if it is locked. */
+async function removeBackup(
+  context: ActionContext,
+  { host, path, manifest }: Backup,
+  part: string,
+): Promise<boolean> {
+  if (isNoHost(host))
+    return filesAt(context, manifest.cluster, host).remove(directoryOf(path), [
+      manifest.file,
+      `${manifest.file}.json`,
+    ])
+  const argv = ['rm', '-f', '--', path, `${path}.json`]
+  await context.host(host).job(jobKey(context, part), { argv }, { signal: context.signal })
+  return true
+}
 
 /** Returns the backups that a retention removes. Pure. `backups` are sorted newest first; `sound` are those found sound. */
 export function whatGoes(

@@ -7,6 +7,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from '../../host/ssh/hosts.ts'
 import { decryptWith, encryptedTo } from './age.ts'
+import { hostFiles } from './files.ts'
 import { sendFile, type Sending } from './send-file.ts'
 
 jest.setTimeout(30_000)
@@ -29,17 +30,16 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true })
 })
 
+const { signal } = new AbortController()
 const send = (name: string, more: Partial<Sending> = {}, source = 'source') =>
-  sendFile({
-    from: { host: hosts.host('a'), path: join(root, source) },
-    to: { host: hosts.host('b'), path: join(root, 'to', name) },
-    signal: new AbortController().signal,
-    ...more,
-  })
+  sendFile(
+    { from: { files: hostFiles(hosts.host('a'), signal), path: join(root, source) }, signal, ...more },
+    { host: hosts.host('b'), path: join(root, 'to', name) },
+  )
 const arrived = (): string[] => readdirSync(join(root, 'to')).toSorted()
 
 test('a file arrives completely, also over an existing one, and no temporary file remains', async () => {
-  const sent = { sizeBytes: bytes.length, sha256: sha256(bytes), readSha256: sha256(bytes) }
+  const sent = { sizeBytes: bytes.length, sha256: sha256(bytes) }
   expect(await send('plain', { sha256: sha256(bytes) })).toEqual(sent)
   expect(await send('plain')).toEqual(sent)
   expect(readFileSync(join(root, 'to', 'plain')).equals(bytes)).toBe(true)
@@ -82,7 +82,7 @@ test('an incomplete encrypted file is refused', async () => {
 
 test('a missing source is reported', async () => {
   await expect(send('never', { sha256: sha256(bytes) }, 'nothing')).rejects.toThrow(
-    /nothing on a was not read in full/,
+    /nothing on a cannot be read: .*No such file/,
   )
 })
 

@@ -1,29 +1,28 @@
 import { createHash, randomBytes } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { dirname } from 'node:path/posix'
-import { Readable } from 'node:stream'
-import { messageOf } from '../../../dsl/util/text.ts'
+import type { Readable } from 'node:stream'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { pipeBetween, pipeTo } from '../../host/ssh/streams.ts'
+import { pipeTo } from '../../host/ssh/streams.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { Transform } from './age.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
+import type { BucketFiles, ReadableFiles } from './files.ts'
+import { streamOf } from './unpack.ts'
 
 export interface FileOnHost {
   readonly host: RemoteHost
   readonly path: string
 }
 
+/** A file on its way through the worker's memory. The worker's disk never holds it. */
 export interface Sending {
-  /** Without a host, it is a file on the worker's machine. */
-  readonly from: { readonly host?: RemoteHost; readonly path: string }
-  readonly to: FileOnHost
+  readonly from: { readonly files: Pick<ReadableFiles, 'label' | 'read'>; readonly path: string }
   /** Expected SHA-256 of the source file, in hex. */
   readonly sha256?: string
   /** Expected SHA-256 of the written file, if it is known in advance. */
   readonly arrives?: string
-  /** Changes the data on its way through the worker: encrypts or decrypts it. */
+  /** Changes the data on its way: encrypts it. */
   readonly through?: Transform
   readonly signal: AbortSignal
   /** Gets the number of bytes read so far. */
@@ -34,21 +33,25 @@ export interface Sending {
 export interface SentFile {
   readonly sizeBytes: number
   readonly sha256: string
-  /** SHA-256 of the source file. */
-  readonly readSha256: string
 }
 
 /**
- * Sends a file from one host to another through the worker's memory; the worker's disk never holds it. The file is
- * written under a temporary name with mode 0600, and renamed once both digests match. The call can be repeated after
- * any interruption. Throws `ActionError` if a digest does not match.
+ * Sends a file to a host. It is written under a temporary name with mode 0600, and renamed once both digests match. The
+ * call can be repeated after any interruption. Throws `ActionError` if a digest does not match.
  */
-export async function sendFile(sending: Sending): Promise<SentFile> {
-  const { to } = sending
+export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFile> {
   const part = `${to.path}.part-${randomBytes(6).toString('hex')}`
   await prepareTarget(to)
   try {
-    const sent = await sendInto(part, sending)
+    const sent = await passOn(sending, async (open) => {
+      const write = ['sh', '-c', 'umask 077; cat >"$1"', 'receive', part]
+      const what = sending.from.files.label(sending.from.path)
+      const { code, stderr } = await pipeTo(to.host, what, write, open, sending.signal)
+      if (code !== 0)
+        throw new ActionError(
+          `${to.path} on ${to.host.name} could not be written: ${redactedEnd(stderr, 500)}`,
+        )
+    })
     await moveIntoPlace(to, part, sending.arrives ?? sent.sha256)
     return sent
   } catch (error) {
@@ -58,46 +61,51 @@ export async function sendFile(sending: Sending): Promise<SentFile> {
   }
 }
 
-/** Writes the file under the name `part`. Keeps the worker's own errors, because the receiver only sees the stream end. */
-async function sendInto(part: string, sending: Sending): Promise<SentFile> {
-  const { from, to, through = (read) => read, signal, onProgress } = sending
-  const [read, arrived] = [tally(onProgress), tally()]
-  const broken: Error[] = []
-  const write = ['sh', '-c', 'umask 077; cat >"$1"', 'receive', part]
-  const passed = (source: Readable): Readable => {
-    const whole = counted(source, read, () => whyNotRead(sending, read))
-    return counted(through(whole), arrived).on('error', (error) => broken.push(error))
-  }
-  const piping = from.host
-    ? pipeBetween({
-        from: from.host,
-        to: to.host,
-        signal,
-        read: ['cat', '--', from.path],
-        write,
-        through: passed,
-      })
-    : pipeTo(to.host, `${from.path} of the worker`, write, () => passed(readOwn(from.path)), signal)
-  const exited = await piping.catch((error: unknown) => {
-    throw broken[0] ?? error
-  })
-  if (broken[0]) throw broken[0]
-  if (exited.code !== 0)
-    throw new ActionError(
-      `${to.path} on ${to.host.name} could not be written: ${redactedEnd(exited.stderr, 500)}`,
-    )
-  return { sizeBytes: arrived.bytes(), sha256: arrived.hex(), readSha256: read.hex() }
+/** Sends a file to a bucket, and reads it back: the digests of a store say nothing about a file of several parts. */
+export async function uploadFile(
+  sending: Sending,
+  {
+    bucket,
+    path,
+    leftovers,
+  }: { readonly bucket: BucketFiles; readonly path: string; readonly leftovers: string },
+): Promise<SentFile> {
+  const sent = await passOn(sending, (open) => bucket.upload(path, open(), leftovers))
+  const found = await digestOfFile(bucket, path)
+  if (found === sent.sha256) return sent
+  throw new ActionError(
+    `${bucket.label(path)} is not what was sent (SHA-256 ${found}, expected ${sent.sha256}).`,
+  )
 }
 
-function readOwn(path: string): Readable {
-  const chunks = async function* () {
-    try {
-      yield* createReadStream(path)
-    } catch (cause) {
-      throw new ActionError(`${path} on the worker's machine cannot be read: ${messageOf(cause)}.`, { cause })
-    }
+/** Reads a file through the worker, and returns its SHA-256. */
+export async function digestOfFile(files: ReadableFiles, path: string): Promise<string> {
+  const read = tally()
+  for await (const chunk of files.read(path)) read.add(chunk)
+  return read.hex()
+}
+
+/** Keeps the errors of the source, because the receiver only sees the stream end. */
+async function passOn(sending: Sending, write: (open: () => Readable) => Promise<void>): Promise<SentFile> {
+  const { from, through = (read) => read, onProgress } = sending
+  const [read, arrived] = [tally(onProgress), tally()]
+  const broken: Error[] = []
+  const streams: Readable[] = []
+  const open = (): Readable => {
+    const whole = counted(from.files.read(from.path), read, () => whyNotRead(sending, read))
+    const passed = counted(through(whole), arrived).on('error', (error) => broken.push(error))
+    streams.push(passed, whole)
+    return passed
   }
-  return Readable.from(chunks(), { objectMode: false })
+  try {
+    await write(open)
+  } catch (error) {
+    throw broken[0] ?? error
+  } finally {
+    for (const stream of streams) stream.on('error', () => {}).destroy()
+  }
+  if (broken[0]) throw broken[0]
+  return { sizeBytes: arrived.bytes(), sha256: arrived.hex() }
 }
 
 interface Tally {
@@ -122,7 +130,11 @@ function tally(onProgress?: (bytes: number) => void): Tally {
 }
 
 /** Passes a stream on and counts it. Fails at the end of the stream if `why` returns an error. */
-function counted(read: Readable, tallied: Tally, why?: () => string | undefined): Readable {
+function counted(
+  read: AsyncIterable<Buffer | Uint8Array>,
+  tallied: Tally,
+  why?: () => string | undefined,
+): Readable {
   const chunks = async function* () {
     for await (const chunk of read) {
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk)
@@ -132,12 +144,12 @@ function counted(read: Readable, tallied: Tally, why?: () => string | undefined)
     const wrong = why?.()
     if (wrong !== undefined) throw new ActionError(wrong)
   }
-  return Readable.from(chunks(), { objectMode: false })
+  return streamOf(chunks())
 }
 
 function whyNotRead({ from, sha256 }: Sending, read: Tally): string | undefined {
   if (sha256 === undefined || read.hex() === sha256) return undefined
-  return `${from.path} on ${from.host?.name ?? "the worker's machine"} was not read in full, or it has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
+  return `${from.files.label(from.path)} was not read in full, or it has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
 }
 
 /** Creates the directory and removes the partial files of earlier tries. */

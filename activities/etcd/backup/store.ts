@@ -1,15 +1,27 @@
-import type { BackupStore, Cluster } from '../../../dsl/inventory/inventory.ts'
+import { isNoHost, type StorePlace } from '../../../dsl/inventory/backup-settings.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { whyOf } from '../../engine/action/record-error.ts'
 import { hostsOf } from '../client/pool.ts'
 import { jsonIn } from '../../common/as-json.ts'
-import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
+import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
+import { collect, inOrder } from '../../common/in-order.ts'
+import {
+  filesAt,
+  pathIn,
+  type PlaceContext,
+  type ReadableFiles,
+  readWhole,
+  type StoredFiles,
+} from './files.ts'
+import { digestOfFile } from './send-file.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 
 /** A directory that may hold backups of a cluster. */
 export interface BackupPlace {
+  /** A host, or `@NAME` for a bucket. */
   readonly host: string
   readonly directory: string
 }
@@ -28,6 +40,8 @@ export interface Backups {
   readonly backups: readonly Backup[]
   /** One sentence for each directory or manifest that could not be read. */
   readonly unknown: readonly string[]
+  /** The hosts and buckets with a directory that could not be read. */
+  readonly silent: readonly string[]
 }
 
 /** Returns the directory for backups on a member's own host. It is used when the inventory names no other place. */
@@ -35,83 +49,157 @@ export function ownDirectory(host: Pick<RemoteHost, 'workDir'>): string {
   return `${host.workDir}/backups`
 }
 
-/** Returns the backup directory of the inventory: on the host that it names, or else on each host of the cluster. */
-export function storePlaces(
-  { host, directory }: BackupStore,
+/** Returns the directories of a place: the one on the host that it names, or else that on each of `hosts`. */
+export function directoriesOf(
+  { host, directory }: StorePlace,
   hosts: readonly string[],
 ): readonly BackupPlace[] {
   return (host === undefined ? hosts : [host]).map((each) => ({ host: each, directory }))
+}
+
+/** The places that get backups. */
+export const writtenPlaces = ({ backup }: Pick<Cluster, 'backup'>): readonly StorePlace[] =>
+  (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
+
+export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members'>): string[] {
+  const members = Object.values(cluster.members)
+  if (writtenPlaces(cluster).some(({ host }) => host !== undefined && !members.includes(host))) return []
+  return [
+    `Every backup of ${cluster.name} lies on the host of a member, and is lost with it. Name another host or a bucket under backup.places in the inventory.`,
+  ]
 }
 
 /** Returns every directory that can hold backups of a cluster. */
 export function backupPlaces(cluster: Cluster, context: Pick<ActionContext, 'host'>): readonly BackupPlace[] {
   const hosts = hostsOf(cluster)
   const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
-  const all = [...(cluster.backup ? storePlaces(cluster.backup, hosts) : []), ...own]
+  const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
   return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]
 }
 
 /** Reads the manifests of a cluster's backups. Reports a host that cannot be read under `unknown`. */
 export async function findBackups(
-  context: Pick<ActionContext, 'host'>,
+  context: PlaceContext,
   cluster: string,
   places: readonly BackupPlace[],
 ): Promise<Backups> {
-  const looks = await Promise.all(places.map((place) => backupsIn(context.host(place.host), place)))
+  const looks = await Promise.all(places.map((place) => backupsIn(context, cluster, place)))
   const found = looks
     .flatMap(({ backups }) => backups)
     .filter((backup) => backup.manifest.cluster === cluster)
-  return { backups: newestFirst(found), unknown: looks.flatMap(({ unknown }) => unknown) }
+  return {
+    // Among the copies of one backup, that on a host is the cheapest to read.
+    backups: newestFirst(found.toSorted((a, b) => Number(isNoHost(a.host)) - Number(isNoHost(b.host)))),
+    unknown: looks.flatMap(({ unknown }) => unknown),
+    silent: looks.flatMap(({ silent }) => silent),
+  }
 }
 
 /** Reads a backup in full and returns why it does not match its manifest; "" if it does. */
 export async function whyNotSound(
-  context: Pick<ActionContext, 'host'>,
-  { host, path, present, manifest: { storedSha256, storedBytes } }: Backup,
+  context: PlaceContext,
+  { host, path, present, manifest: { cluster, storedSha256, storedBytes } }: Backup,
 ): Promise<string> {
+  const files = filesAt(context, cluster, host)
   if (!present) return `there is no ${path} of ${storedBytes} bytes on ${host}`
-  const { code, stdout, stderr } = await context.host(host).exec({
-    reads: true,
-    argv: ['sh', '-c', `${digestFunction}\ndigest <"$1"`, 'digest', path],
-    privileged: true,
-    timeoutMs: 600_000,
-  })
-  if (code !== 0) return `${path} on ${host} cannot be read: ${stderr.trim()}`
+  const { code, stdout, stderr } = isNoHost(host)
+    ? { code: 0, stdout: await digestOfFile(files, path), stderr: '' }
+    : await context.host(host).exec({
+        reads: true,
+        argv: ['sh', '-c', `${digestFunction}\ndigest <"$1"`, 'digest', path],
+        privileged: true,
+        timeoutMs: 600_000,
+      })
+  if (code !== 0) return `${files.label(path)} cannot be read: ${stderr.trim()}`
   if (stdout.trim() === storedSha256) return ''
-  return `${path} on ${host} has changed since it was written (SHA-256 ${stdout.trim()}, expected ${storedSha256})`
+  return `${files.label(path)} has changed since it was written (SHA-256 ${stdout.trim()}, expected ${storedSha256})`
 }
 
-async function backupsIn(host: RemoteHost, { directory }: BackupPlace): Promise<Backups> {
+async function backupsIn(
+  context: PlaceContext,
+  cluster: string,
+  { host, directory }: BackupPlace,
+): Promise<Backups> {
   try {
-    const argv = ['sh', '-c', listScript, 'list', directory]
-    const exited = await host.exec({ reads: true, argv, privileged: true })
-    if (exited.code !== 0) throw new ActionError(whyFailed(exited))
-    const read = exited.stdout
-      .split('\n')
-      .filter(Boolean)
-      .map((line) => readLine(host.name, directory, line))
+    const found = isNoHost(host)
+      ? await listInBucket(filesAt(context, cluster, host), directory)
+      : await listOnHost(context.host(host), directory)
+    const isValid = ({ name, manifest: read }: Listed) => `${read?.file}.json` === name
     return {
-      backups: read.flatMap((each) => (typeof each === 'string' ? [] : [each])),
-      unknown: read.flatMap((each) => (typeof each === 'string' ? [each] : [])),
+      backups: found.filter(isValid).flatMap(({ manifest: read, bytes }) =>
+        read
+          ? [
+              {
+                host,
+                path: pathIn(directory, read.file),
+                manifest: read,
+                present: bytes === read.storedBytes,
+              },
+            ]
+          : [],
+      ),
+      unknown: found
+        .filter((one) => !isValid(one))
+        .map(({ name }) => `${pathIn(directory, name)} on ${host} is not a valid manifest of a backup.`),
+      silent: [],
     }
   } catch (error) {
-    if (!(error instanceof ActionError) && !(error instanceof UnknownOutcomeError)) throw error
-    const unknown = `The backups in ${directory} on ${host.name} are unknown: ${whyOf(error)}.`
-    return { backups: [], unknown: [unknown] }
+    if (![ActionError, UnknownOutcomeError, InputError].some((kind) => error instanceof kind)) throw error
+    const where = isNoHost(host) ? host : `${directory} on ${host}`
+    return { backups: [], unknown: [`The backups in ${where} are unknown: ${whyOf(error)}.`], silent: [host] }
   }
 }
 
-function readLine(host: string, directory: string, line: string): Backup | string {
-  const [name, size, json = ''] = line.split('\t')
-  const { success, data } = manifest.safeParse(jsonIn(json))
-  if (!success || `${data.file}.json` !== name)
-    return `${directory}/${name} on ${host} is not a valid manifest of a backup.`
-  return {
-    host,
-    path: `${directory}/${data.file}`,
-    manifest: data,
-    present: Number(size) === data.storedBytes,
+/** A manifest, and the size of the file beside it. */
+interface Listed {
+  readonly name: string
+  readonly manifest: BackupManifest | undefined
+  readonly bytes: number | undefined
+}
+
+async function listOnHost(host: RemoteHost, directory: string): Promise<readonly Listed[]> {
+  const exited = await host.exec({
+    reads: true,
+    argv: ['sh', '-c', listScript, 'list', directory],
+    privileged: true,
+  })
+  if (exited.code !== 0) throw new ActionError(whyFailed(exited))
+  return exited.stdout
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => {
+      const [name = '', size, json = ''] = line.split('\t')
+      return { name, manifest: manifest.safeParse(jsonIn(json)).data, bytes: Number(size) }
+    })
+}
+
+const mostInFolder = 20_000
+
+/** A bucket may have the files of other tools too. */
+async function listInBucket(files: StoredFiles, directory: string): Promise<readonly Listed[]> {
+  const names: string[] = []
+  let seen = 0
+  for await (const name of files.list(directory)) {
+    if (++seen > mostInFolder)
+      throw new ActionError(
+        `its folder has more than ${mostInFolder} objects. Give the place a prefix of its own`,
+      )
+    if (/\.db(\.age)?\.json$/.test(name)) names.push(name)
   }
+  const look = async (name: string): Promise<Listed> => {
+    const path = pathIn(directory, name)
+    const [read, bytes] = await Promise.all([
+      readManifest(files, path),
+      files.size(path.replace(/\.json$/, '')),
+    ])
+    return { name, manifest: read, bytes }
+  }
+  return collect(inOrder(names, 8, look))
+}
+
+/** Returns undefined if the file is not a manifest. */
+export async function readManifest(files: ReadableFiles, path: string): Promise<BackupManifest | undefined> {
+  return manifest.safeParse(jsonIn((await readWhole(files, path, 2 ** 20)).toString())).data
 }
 
 /** Argument: directory. Prints one line for each manifest: its name, the size of the backup file (-1 if missing), its text. */

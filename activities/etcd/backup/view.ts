@@ -3,13 +3,13 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { BackupManifest } from './manifest.ts'
-import { type Backup, backupPlaces, findBackups, whyNotSound } from './store.ts'
+import { type Backup, backupPlaces, type Backups, findBackups, whyNotSound } from './store.ts'
 
 const text = z.string()
 
 /** A backup in the output of actions. */
 export const backupView = z.strictObject({
-  host: text.describe('Host that has the backup'),
+  host: text.describe('Host that has the backup, or @NAME for a bucket'),
   path: text.describe('Path of the backup on that host'),
   state: z
     .enum(['sound', 'unread', 'broken'])
@@ -33,6 +33,14 @@ export const backupView = z.strictObject({
 
 export type BackupView = z.output<typeof backupView>
 
+export interface DescribedBackups {
+  /** Its backups are those of `backups`, in the same order. */
+  readonly found: Backups
+  readonly backups: BackupView[]
+  readonly newest: BackupView
+  readonly unknown: string[]
+}
+
 /**
  * Lists the backups of a cluster, newest first. Reads the newest ones in full until `verify` of them are sound. With
  * `clusterId`, only backups of that cluster ID are read and can be the `newest`.
@@ -42,8 +50,9 @@ export async function describeBackups(
   cluster: Cluster,
   verify: number,
   clusterId?: string,
-): Promise<{ readonly backups: BackupView[]; readonly newest: BackupView; readonly unknown: string[] }> {
-  const { backups, unknown } = await findBackups(context, cluster.name, backupPlaces(cluster, context))
+): Promise<DescribedBackups> {
+  const found = await findBackups(context, cluster.name, backupPlaces(cluster, context))
+  const { backups, unknown } = found
   const isWanted = (id: string) => clusterId === undefined || id === clusterId
   const views: BackupView[] = []
   const gone = new Map<string, string>()
@@ -64,6 +73,7 @@ export async function describeBackups(
     views.push(viewOf(backup, why, why === '' ? (read ? 'sound' : 'unread') : 'broken'))
   }
   return {
+    found,
     backups: views,
     newest: views.find((view) => view.state === 'sound' && isWanted(view.clusterId)) ?? noBackup,
     unknown: [...unknown, ...gone.values()],

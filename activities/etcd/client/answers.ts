@@ -4,12 +4,12 @@ import { comparable } from '../../../dsl/util/address.ts'
 /** Turns etcd's 64-bit IDs into the lower-case hex that etcd prints. A JavaScript number would lose bits. */
 const id = z.string().transform((decimal) => BigInt(decimal).toString(16))
 /** Revisions, indexes and sizes fit into a JavaScript number, because they stay far below 2^53. */
-const count = z.string().transform(Number)
+export const count = z.string().transform(Number)
 
 /** A member's URLs, with IPv6 addresses in one notation so that they can be compared. */
 export const urls = z.array(z.string()).transform((all) => all.map(comparable))
 
-const header = z
+export const header = z
   .object({ cluster_id: id, member_id: id, revision: count })
   .transform((raw) => ({ clusterId: raw.cluster_id, memberId: raw.member_id, revision: raw.revision }))
 

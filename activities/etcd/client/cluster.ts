@@ -1,5 +1,6 @@
 import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
+import type { Keyspace } from './keyspace.ts'
 import type { Route } from '../../host/ssh/race.ts'
 
 /** The etcd client of one cluster. It has one endpoint for each host. */
@@ -42,6 +43,7 @@ export interface EtcdEndpoint {
   /** Writes a key and returns the new revision. */
   put(key: Uint8Array, value: Uint8Array, options?: CallOptions): Promise<{ readonly revision: number }>
   remove(key: Uint8Array, options?: CallOptions): Promise<{ readonly revision: number }>
+  keyspace(signal: AbortSignal): Keyspace
   /** Returns true if authentication is enabled. */
   usesAuth(options?: CallOptions): Promise<boolean>
   alarms(options?: CallOptions): Promise<readonly Alarm[]>

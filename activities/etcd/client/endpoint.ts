@@ -21,6 +21,7 @@ import type { Alarm } from './answers.ts'
 import type { CallOptions, Channel, ChannelCall } from './channel.ts'
 import type { ChangeObserver, EtcdEndpoint } from './cluster.ts'
 import { EtcdError } from './errors.ts'
+import { keyspaceOver, rangeOf } from './keyspace.ts'
 import { type TypedClients, typedClients } from './typed-clients.ts'
 
 interface EndpointConfig {
@@ -62,6 +63,13 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
       writtenAnswer.parse(await change(options).kv.put({ key: Buffer.from(key), value: Buffer.from(value) })),
     remove: async (key, options) =>
       writtenAnswer.parse(await change(options).kv.deleteRange({ key: Buffer.from(key) })),
+    keyspace: (signal) =>
+      keyspaceOver(
+        channel,
+        (method, request, shown) =>
+          sendRecorded(config, method, request, { timeoutMs: 30_000, signal }, shown),
+        signal,
+      ),
     usesAuth: (options) => refusesLogin(() => read(options).auth.authenticate(invalidLogin)),
     alarms: async (options) =>
       alarmsAnswer.parse(await read(options).maintenance.alarm({ action: AlarmAction.Get })),
@@ -130,8 +138,9 @@ async function sendRecorded(
   call: string,
   request: object,
   options: ChannelCall,
+  shown = request,
 ): Promise<unknown> {
-  const onEnd = await observe?.({ host, call, request })
+  const onEnd = await observe?.({ host, call, request: shown })
   const startMs = performance.now()
   const elapsedMs = (): number => Math.round(performance.now() - startMs)
   let response: unknown
@@ -147,15 +156,6 @@ async function sendRecorded(
 
 /** A key that no client writes: one zero byte. Only the fact that the quorum answers matters. */
 const missingKey: IRangeRequest = { key: Buffer.from([0]), limit: 1, count_only: true }
-
-/** Returns the range of all keys with a prefix. It ends at the prefix with its last byte incremented. */
-function rangeOf(prefix: Uint8Array): IRangeRequest {
-  const last = prefix.findLastIndex((byte) => byte < 0xff)
-  const end = Buffer.from(prefix.subarray(0, last + 1))
-  if (last >= 0) end[last] = (end[last] ?? 0) + 1
-  const all = Buffer.from([0])
-  return { key: prefix.length === 0 ? all : Buffer.from(prefix), range_end: last < 0 ? all : end }
-}
 
 /** An ID that no member has, so it has no alarm. */
 const unusedId = '1'

@@ -37,6 +37,19 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
     alarms: (options) => endpoint.alarms(options),
     hash: (revision, options) => endpoint.hash(revision, options),
     snapshot: (options) => endpoint.snapshot(options),
+    keyspace(signal) {
+      const keys = endpoint.keyspace(signal)
+      return {
+        now: () => keys.now(),
+        list: (range, revision) => keys.list(range, revision),
+        get: (key, revision) => keys.get(key, revision),
+        watch: (range, from) => keys.watch(range, from),
+        leaseSeconds: (id) => keys.leaseSeconds(id),
+        leases: () => keys.leases(),
+        write: changing('KV.Txn', (writes: readonly unknown[]) => ({ keys: writes.length })),
+        renewLease: changing('Lease.LeaseGrant', (id: string) => ({ id })),
+      }
+    },
     put: changing('KV.Put', (key: Uint8Array) => ({ key: text(key) })),
     remove: changing('KV.DeleteRange', (key: Uint8Array) => ({ key: text(key) })),
     addMember: changing('Cluster.MemberAdd', (peerUrls: readonly string[], learner: boolean) => ({

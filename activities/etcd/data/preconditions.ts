@@ -18,6 +18,7 @@ const inputs = ['cluster', 'host']
 /** Actions after which etcd may have ended. A member that was removed ends by itself. */
 export const stoppingActions = [
   'service.stop',
+  'service.stopTogether',
   'etcd.member.remove',
   'etcd.member.withdraw',
   'host.run.change',

@@ -21,7 +21,7 @@ export async function reachedBy(
   const layout = layoutOn(cluster, host)
   // On another host, a loopback address for clients would be that host's own member.
   const ports = portsOf(layout).filter(({ address }) => address === layout.address || !isLoopback(address))
-  const own = cluster.backup?.host === undefined ? [] : [cluster.backup.host]
+  const own = (cluster.backup?.places ?? []).flatMap(({ host: other, s3 }) => (s3 ? [] : (other ?? [])))
   const others = [...new Set([...hostsOf(cluster), ...own])].filter((other) => other !== host)
   const seen = await Promise.all(
     others.map((other) =>

@@ -124,6 +124,9 @@ const next = z.strictObject({
 /** The output of `etcd.survey`. */
 export const surveyed = z.strictObject({
   summary: text.describe('The cluster in one line'),
+  warnings: z
+    .array(text)
+    .describe('Risks that the inventory shows, such as backups that lie only on members'),
   advice: z.array(text).describe('Advice on the cluster, the most urgent first'),
   next: next.describe('The first advice, for a program that follows it'),
   moves: z.array(move).describe('Moves that were interrupted'),

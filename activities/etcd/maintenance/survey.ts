@@ -7,6 +7,7 @@ import { assess, quorumOf as quorumOfVoters } from '../inspect/assess.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { EtcdError } from '../client/errors.ts'
+import { backupWarnings } from '../backup/store.ts'
 import { hostsOf } from '../client/pool.ts'
 import { attempt, InputError } from '../../common/failure.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
@@ -52,6 +53,7 @@ export const survey = defineAction({
   example: { cluster: 'demo' },
   timeoutMs: 5 * 60_000,
   complete: (given) => ({
+    warnings: [],
     next: { command: '', kind: 'none', text: '', runbook: '', inputs: {}, host: '', script: '' },
     ...given,
   }),
@@ -108,6 +110,7 @@ async function lookAtAll(context: ActionContext, cluster: Cluster, hash: boolean
   const advice = adviceFor(found, (host, script) => sshLine(context.inventory, host, script))
   return {
     summary: summaryOf(found),
+    warnings: backupWarnings(cluster),
     advice: advice.all.map(({ text }) => text),
     next: advice.next,
     runbooks: [...new Set(advice.all.map(({ runbook }) => runbook).filter(Boolean))],

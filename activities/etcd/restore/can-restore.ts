@@ -1,5 +1,5 @@
+import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { readMatchOutlook } from '../upgrade/match.ts'
 import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
@@ -11,8 +11,7 @@ import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
 import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
-import { shellCommand } from '../../host/ssh/quote.ts'
-import { findSnapshot } from './named-snapshot.ts'
+import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
 import { ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { snapshotDecryptable } from './snapshot-distribute.ts'
 import { whyTooOld } from './snapshot-verify.ts'
@@ -35,6 +34,7 @@ interface Source {
   readonly version: string
   /** What its host writes besides. */
   readonly needs: readonly Need[]
+  readonly snapshot?: NamedSnapshot
 }
 
 /**
@@ -45,7 +45,11 @@ export async function canRestore(
   context: ActionContext,
   cluster: Cluster,
   restore: Restore,
-): Promise<{ readonly answer: Answer; readonly newPrograms: string[] }> {
+): Promise<{
+  readonly answer: Answer
+  readonly newPrograms: string[]
+  readonly snapshot: NamedSnapshot | undefined
+}> {
   const { seats, answering } = restore
   const members = answering.filter((host) => memberOn(cluster, host) !== undefined)
   const touched = [...new Set([...members, ...seats.map(({ host }) => host)])]
@@ -81,7 +85,7 @@ export async function canRestore(
     ...[
       ...new Set([
         ...seats.map(({ host }) => host),
-        ...(source && source.host !== workersMachine ? [source.host] : []),
+        ...(source && !isNoHost(source.host) ? [source.host] : []),
       ]),
     ].map((name) => () => roomOn(context, cluster, name, restore, source)),
   ]
@@ -91,6 +95,7 @@ export async function canRestore(
       'is' in found ? found : yes,
       ...answers.map((each) => ('why' in each ? unknown(each.why) : each.value)),
     ]),
+    snapshot: source?.snapshot,
     newPrograms: seats.filter((_, at) => outlooks[at]?.changes).map(({ host }) => host),
   }
 }
@@ -110,25 +115,14 @@ async function sourceOf(
   if (path === '') return yes
   if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
   const [found, decryptable] = await Promise.all([
-    findSnapshot(context, { cluster: cluster.name, host, path }),
+    findSnapshot(context, cluster, { host, path }),
     snapshotDecryptable.check({ cluster: cluster.name, path }, context),
   ])
   if ('is' in found) return found
   const { bytes, backup } = found
   if (decryptable.is !== 'yes') return decryptable
-  if (!path.endsWith('.age') && bytes > 0 && bytes % pageBytes === 0) return withoutChecksum(host, path)
   const version = backup?.manifest.storageVersion ?? ''
-  return { host, bytes, version, needs: [] }
-}
-
-/** A database has whole pages, and a snapshot is one with its SHA-256 at the end. Source: etcdutl, `copyAndVerifyDB`. */
-const pageBytes = 4096
-
-function withoutChecksum(host: string, path: string): Answer {
-  const [file, copy] = [shellCommand([path]), shellCommand([`${path}.snapshot`])]
-  return no(
-    `${path} on ${host} has no checksum: it is cut off, or a copy of member/snap/db. A copy may lack the last writes. To restore it nevertheless, make a snapshot of it there, and name that: (cat ${file}; openssl dgst -sha256 -binary ${file}) >${copy}`,
-  )
+  return { host, bytes, version, needs: [], snapshot: found }
 }
 
 /** A survivor's copy is removed before the restore begins, so the two need not fit together. */

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { inspectWithData } from '../inspect/as-it-is.ts'
+import { servingEndpoint } from '../inspect/serving-endpoint.ts'
 import { EtcdError } from '../client/errors.ts'
-import { wrongMembers } from '../inspect/judge-data.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -78,8 +77,7 @@ export const backupDrill = defineAction({
     const { backups } = await findBackups(context, name, backupPlaces(cluster, context))
     const manifest = backups.find((each) => each.manifest.sha256 === sha256)?.manifest
     const judged = judgeAgainstManifest(restored, file.revision, manifest)
-    const hosts = Object.values(cluster.members)
-    const live = await compareWithCluster(context, name, hosts, restored.revision, sampledKeys(lines))
+    const live = await compareWithCluster(context, name, restored.revision, sampledKeys(lines))
     const problems = [...judged.problems, ...live.problems]
     const { revision, keys, kvHash, version } = restored
     return {
@@ -159,20 +157,13 @@ function sampledKeys(lines: readonly string[]): readonly SampledKey[] {
 async function compareWithCluster(
   context: ActionContext,
   name: string,
-  hosts: readonly string[],
   revision: number,
   keys: readonly SampledKey[],
 ): Promise<Judged & { readonly sampled: number }> {
   const problems: string[] = []
   let sampled = 0
   try {
-    const { seen, held } = await inspectWithData(context, name)
-    const wrong = new Set(wrongMembers(held, seen.quorum).map((member) => seen.byName[member]?.host))
-    const endpoint = await answering(
-      context,
-      name,
-      hosts.filter((host) => !wrong.has(host)),
-    )
+    const endpoint = await servingEndpoint(context, name)
     for (const { key, modRevision, version, digest } of keys) {
       const now = await endpoint.key(key, 0, { signal: context.signal })
       if (!now || now.modRevision > revision) continue
@@ -195,16 +186,5 @@ async function compareWithCluster(
 
 const digestOf = (value: Uint8Array): string =>
   createHash('sha256').update(Buffer.from(value).toString('base64')).digest('hex')
-
-async function answering(context: ActionContext, name: string, hosts: readonly string[]) {
-  const endpoints = hosts.map((host) => context.cluster(name).endpoint(host))
-  const answers = endpoints.map(async (endpoint) => {
-    await endpoint.readThroughQuorum({ signal: context.signal })
-    return endpoint
-  })
-  return Promise.any(answers).catch(() => {
-    throw new ActionError('no member serves a read through the quorum.')
-  })
-}
 
 const drillScript = shellScript('etcd/restore/drill.sh')

@@ -1,27 +1,28 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, expect, test } from '@jest/globals'
+import type { PlaceContext } from '../backup/files.ts'
 import { findSnapshot } from './named-snapshot.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-named-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const database = Buffer.concat([Buffer.alloc(16), Buffer.from('edda0ced', 'hex'), Buffer.alloc(44)])
-const encrypted = 'age-encryption.org/v1\n'
-const noHosts = {
-  host: () => {
-    throw new Error('No host may be asked.')
-  },
-}
-const find = (path: string) => findSnapshot(noHosts, { cluster: 'demo', host: '@worker', path })
+const database = Buffer.alloc(4096)
+database.writeUInt32LE(0xed0cdaed, 16)
+database.writeUInt32LE(4096, 24)
+database.writeUInt32LE(1, 56)
+const snapshot = Buffer.concat([database, Buffer.alloc(32)])
+const find = (path: string) => findSnapshot({} as PlaceContext, { name: 'demo' }, { host: '@worker', path })
 const refused = (why: RegExp) => ({ is: 'no', why: expect.stringMatching(why) })
 
 test.each([
-  ['a.db', database, { bytes: 64, backup: undefined }],
-  ['b.db.age', encrypted, { bytes: 22, backup: undefined }],
-  ['c.db', encrypted, refused(/is encrypted with age, so its name must end with \.age/)],
-  ['d.age', database, refused(/is not encrypted/)],
+  ['a.db', snapshot, { bytes: 4128, packings: [], isBare: false }],
+  ['db', database, { bytes: 4096, packings: [], isBare: true }],
+  ['b.db', gzipSync(snapshot), { bytes: 4096, packings: ['gzip'], isBare: false }],
+  ['c.db', 'age-encryption.org/v1\n', refused(/is encrypted, and the inventory has no identity/)],
+  ['d.db', database.subarray(0, 512), refused(/is cut off/)],
   ['notes.txt', 'any other file of the worker, such as a key', refused(/is not a snapshot of etcd/)],
   ['empty.db', '', refused(/is not a snapshot of etcd/)],
 ])("%s on the worker's machine", async (name, content, found) => {
@@ -31,8 +32,8 @@ test.each([
 
 test.each([
   ['a.db', /must be an absolute path/],
-  [folder, /cannot be read \(EISDIR\)/],
-  [join(folder, 'none.db'), /cannot be read \(ENOENT\)/],
+  [folder, /There is no file/],
+  [join(folder, 'none.db'), /There is no file/],
 ])('a path that names no file is refused (%#)', async (path, why) => {
   expect(await find(path)).toEqual(refused(why))
 })

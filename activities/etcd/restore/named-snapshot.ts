@@ -1,17 +1,21 @@
-import { constants, open } from 'node:fs/promises'
-import { dirname, isAbsolute } from 'node:path'
+import { isAbsolute } from 'node:path'
+import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
-import { errorCodeOf } from '../../../dsl/util/text.ts'
-import { jsonIn } from '../../common/as-json.ts'
-import { manifest } from '../backup/manifest.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { measureSize } from '../../host/inspect/room.ts'
-import { type Backup, findBackups } from '../backup/store.ts'
+import { attempt } from '../../common/failure.ts'
+import { decryption } from '../backup/age.ts'
+import { directoryOf, type PlaceContext, readableAt } from '../backup/files.ts'
+import { type Backup, findBackups, readManifest } from '../backup/store.ts'
+import { cutOff, lacksHash, openSnapshot, type Packing } from '../backup/unpack.ts'
 
 /** A snapshot that a person has named, with the manifest beside it if there is one. */
 export interface NamedSnapshot {
+  /** Its size once it is unpacked. */
   readonly bytes: number
   readonly backup: Backup | undefined
+  readonly packings: readonly Packing[]
+  /** It is known to be a database without a hash. Of a packed one that shows only at its end. */
+  readonly isBare: boolean
 }
 
 interface Unusable {
@@ -21,54 +25,60 @@ interface Unusable {
 
 const no = (why: string): Unusable => ({ is: 'no', why })
 
-/** Looks at a snapshot on a host or on the worker's machine. An answer says why it cannot be used. */
+/** Looks at a snapshot on a host, in a bucket or on the worker's machine. An answer says why it cannot be used. */
 export async function findSnapshot(
-  context: Pick<ActionContext, 'host'>,
-  { cluster, host, path }: Readonly<Record<'cluster' | 'host' | 'path', string>>,
+  context: PlaceContext,
+  cluster: Pick<Cluster, 'name' | 'backup'>,
+  { host, path }: Readonly<Record<'host' | 'path', string>>,
 ): Promise<NamedSnapshot | Unusable> {
-  if (host === workersMachine) return findOnWorker(path)
-  const [bytes, { backups }] = await Promise.all([
-    measureSize(context.host(host), path),
-    findBackups(context, cluster, [{ host, directory: dirname(path) }]),
-  ])
-  if (bytes === undefined) return no(`There is no file ${path} on ${host}. Name a snapshot that exists.`)
-  return { bytes, backup: backups.find((backup) => backup.path === path) }
-}
-
-/** Other files than snapshots are refused, so that no key of the worker is sent to a host. */
-async function findOnWorker(path: string): Promise<NamedSnapshot | Unusable> {
-  const where = `${path} on the worker's machine`
-  if (!isAbsolute(path)) return no(`${where} must be an absolute path.`)
-  const read = await readHead(path, 32).catch((error: unknown) => errorCodeOf(error))
-  if (typeof read === 'string') return no(`${where} cannot be read (${read}). Name a snapshot that exists.`)
-  const { head, bytes } = read
-  const isEncrypted = head.toString('latin1').startsWith('age-encryption.org/')
-  if (isEncrypted !== path.endsWith('.age'))
+  const files = readableAt(context, cluster.name, host)
+  const where = files.label(path)
+  if (host === workersMachine && !isAbsolute(path)) return no(`${where} must be an absolute path.`)
+  const [bytes, backup] = await Promise.all([files.size(path), manifestOf(context, cluster.name, host, path)])
+  if (bytes === undefined) return no(`There is no file ${where}. Name a snapshot that exists.`)
+  if (backup !== undefined) {
+    const { storedBytes, sizeBytes, recipients } = backup.manifest
+    if (storedBytes === bytes)
+      return { bytes: sizeBytes, backup, packings: recipients.length > 0 ? ['age'] : [], isBare: false }
     return no(
-      `${where} is ${isEncrypted ? '' : 'not '}encrypted with age, so its name must ${isEncrypted ? '' : 'not '}end with .age.`,
+      `${where} has ${bytes} bytes, but its manifest says ${storedBytes}. Copy it again, or choose another.`,
     )
-  if (!isEncrypted && !head.subarray(16, 20).equals(boltMagic))
-    return no(`${where} is not a snapshot of etcd. If it is compressed, unpack it first.`)
-  const text = await readHead(`${path}.json`, 16_384).catch(() => undefined)
-  const { data } = manifest.safeParse(jsonIn(text?.head.toString() ?? ''))
-  if (data !== undefined && data.storedBytes !== bytes)
-    return no(`${where} has ${bytes} bytes, but its manifest says ${data.storedBytes}. Copy it again.`)
-  return { bytes, backup: data && { host: workersMachine, path, manifest: data, present: true } }
-}
-
-/** The first page of a database has a header of 16 bytes and then this number. Source: bbolt, `Magic` in internal/common. */
-const boltMagic = Buffer.from([0xed, 0xda, 0x0c, 0xed])
-
-async function readHead(
-  path: string,
-  most: number,
-): Promise<{ readonly head: Buffer; readonly bytes: number }> {
-  // Without this flag, opening a named pipe waits for a writer.
-  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(most), 0, most, 0)
-    return { head: buffer.subarray(0, bytesRead), bytes: (await file.stat()).size }
-  } finally {
-    await file.close()
   }
+  const opened = await attempt(() => openSnapshot(files.read(path), where, () => decryption(cluster, where)))
+  if ('why' in opened) return no(opened.why)
+  await opened.value.close()
+  const { packings, databaseBytes } = opened.value
+  // So no key of the worker is sent to a host.
+  if (databaseBytes === undefined)
+    return no(
+      `${where} is not a snapshot of etcd${packings.length > 0 ? `, also after ${packings.join(' and ')}` : ''}. Quorate unpacks age, gzip, zlib, zip and zstd; unpack anything else first.`,
+    )
+  if (packings.length > 0) return { bytes: databaseBytes, backup, packings, isBare: false }
+  if (bytes < databaseBytes) return no(cutOff(where, bytes, databaseBytes))
+  return { bytes, backup, packings, isBare: lacksHash(bytes) }
 }
+
+async function manifestOf(context: PlaceContext, cluster: string, host: string, path: string) {
+  if (!isNoHost(host)) {
+    const { backups } = await findBackups(context, cluster, [{ host, directory: directoryOf(path) }])
+    return backups.find((backup) => backup.path === path)
+  }
+  const files = readableAt(context, cluster, host)
+  const isThere = (await files.size(`${path}.json`)) !== undefined
+  const manifest = isThere ? await readManifest(files, `${path}.json`) : undefined
+  return manifest && { host, path, manifest, present: true }
+}
+
+/** Says what nobody can know about a snapshot, as sentences. */
+export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 'isBare'>): string[] => [
+  ...(backup
+    ? []
+    : [
+        "The snapshot has no manifest: it is unknown when it was taken, which cluster ID it had, and whether its member's data was right.",
+      ]),
+  ...(isBare
+    ? [
+        'It has NO HASH, like a copy of member/snap/db: damage may go unnoticed, and it may lack the last writes of its member.',
+      ]
+    : []),
+]

@@ -13,6 +13,7 @@ import { refuseStaticPod } from '../managers/static-pod.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { canRestore } from './can-restore.ts'
+import { unknownAbout } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-script.ts'
 
@@ -28,7 +29,7 @@ export const recoverPlan = defineAction({
     snapshotHost: z
       .string()
       .default('')
-      .describe('The host of the snapshot to restore, or @worker, if that is known'),
+      .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if that is known'),
     snapshotPath: z.string().default('').describe('Path of that snapshot'),
     survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
   }),
@@ -53,6 +54,10 @@ export const recoverPlan = defineAction({
     newPrograms: z
       .array(z.string())
       .describe('Spares among them that must first get the version of their model'),
+    snapshotUnknown: z.array(z.string()).describe('What nobody can know about the snapshot, as sentences'),
+    snapshotPlain: z
+      .boolean()
+      .describe('The snapshot can be verified where it lies: it is not packed, and has its hash'),
     left: z.array(z.string()).describe('Members that get no host, to be added again later'),
     placement: z.string().describe('Where each member will run, and which get no host, as a clause'),
     outlook: z
@@ -70,6 +75,8 @@ export const recoverPlan = defineAction({
     const placed = seats.map((seat) => ({ member: textOf(seat['member']), host: textOf(seat['host']) }))
     return {
       newPrograms: [],
+      snapshotUnknown: [],
+      snapshotPlain: true,
       left,
       ...placementSentences(placed, left),
       ...given,
@@ -102,7 +109,11 @@ export const recoverPlan = defineAction({
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
     const answering = hostsOf(cluster).filter((host) => !unreachable.includes(host))
-    const { answer, newPrograms } = await canRestore(context, cluster, { seats, answering, ...source })
+    const { answer, newPrograms, snapshot } = await canRestore(context, cluster, {
+      seats,
+      answering,
+      ...source,
+    })
     if (answer.is !== 'yes') throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`)
     const peers = await Promise.all(
       seats.map(
@@ -115,6 +126,8 @@ export const recoverPlan = defineAction({
       left,
       ...placementSentences(seats, left),
       newPrograms,
+      snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
+      snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
       hosts: seats.map(({ host }) => host),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),

@@ -149,6 +149,23 @@ export const drillPossible: Precondition<{ readonly host: string; readonly path:
   },
 }
 
+export const roomForScratch: Precondition<{ readonly host: string; readonly path: string }> = {
+  name: 'room-for-scratch',
+  requires:
+    'The snapshot is on the host, and the work directory has room for twice its size and a log of 128 MiB. The changes need more.',
+  inputs: ['host', 'path'],
+  establishedBy: ['snapshot.distribute', 'etcd.backup', 'host.run.change'],
+  onAnyHost: true,
+  check: async ({ host: name, path }, context) => {
+    const host = context.host(name)
+    const bytes = await measureSize(host, path)
+    if (bytes === undefined) return noSnapshot(name, path)
+    return hasRoom(host, [
+      { directory: host.workDir, bytes: 2 * bytes + newLogBytes, what: 'applying the changes' },
+    ])
+  },
+}
+
 /** Returns true if this run has restored data on the host, or has begun to. That data already takes its room. */
 async function hasBegun(host: RemoteHost, layout: EtcdLayout, { run }: ActionContext): Promise<boolean> {
   const script = `${placeFunctions}[ -d "$(scratch_of "$1" "$2")" ] || [ -d "$(scratch_of "$1" "$2.early")" ]`

@@ -1,22 +1,25 @@
 import { basename } from 'node:path/posix'
 import { z } from 'zod'
+import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import { listOf } from '../../common/given.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
-import { decryptWith, type Transform } from '../backup/age.ts'
-import { type FileOnHost, sendFile } from '../backup/send-file.ts'
+import { decryption } from '../backup/age.ts'
+import { readableAt } from '../backup/files.ts'
+import { asSnapshot, openSnapshot } from '../backup/unpack.ts'
+import { sendFile } from '../backup/send-file.ts'
 import { digestFunction, plainName } from '../../host/files/shell-functions.ts'
 import type { Backup } from '../backup/store.ts'
 import { backupView, viewOf } from '../backup/view.ts'
 import { allOf, no, yes } from '../../common/answer.ts'
-import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { findSnapshot } from './named-snapshot.ts'
+import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
 
@@ -25,6 +28,7 @@ export const snapshotDecryptable: Precondition<{ readonly cluster: string; reado
   requires: 'For an encrypted backup, the inventory names a file with an age identity.',
   inputs: ['cluster', 'path'],
   check: async ({ cluster, path }, { inventory }) => {
+    if (!path.endsWith('.age')) return yes
     const read = await attempt(() => decryption(clusterNamed(inventory, cluster), path))
     return 'why' in read ? no(read.why) : yes
   },
@@ -39,22 +43,20 @@ const roomForSnapshot: Precondition<{
   name: 'room-for-snapshot',
   requires: 'The snapshot exists, and the work directory of each host has room for a copy.',
   inputs: ['cluster', 'host', 'path', 'to'],
-  establishedBy: ['etcd.backup', 'survivor.try', 'host.run.change'],
+  establishedBy: ['etcd.backup', 'survivor.try', 'changes.apply', 'host.run.change'],
   check: async ({ cluster, host: from, path, to }, context) => {
-    const found = await findSnapshot(context, { cluster, host: from, path })
+    const found = await findSnapshot(context, clusterNamed(context.inventory, cluster), { host: from, path })
     if ('is' in found) return found
     const { bytes } = found
-    const answers = [...new Set(path.endsWith('.age') || from === workersMachine ? to : [from, ...to])].map(
-      async (name) => {
-        const host = context.host(name)
-        const begun = await host.exec({
-          reads: true,
-          argv: ['test', '-d', receivedIn(host, context)],
-          privileged: true,
-        })
-        return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
-      },
-    )
+    const answers = [...new Set(passesWorker(from, found) ? to : [from, ...to])].map(async (name) => {
+      const host = context.host(name)
+      const begun = await host.exec({
+        reads: true,
+        argv: ['test', '-d', receivedIn(host, context)],
+        privileged: true,
+      })
+      return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
+    })
     return allOf(await Promise.all(answers))
   },
 }
@@ -62,21 +64,29 @@ const roomForSnapshot: Precondition<{
 export const snapshotDistribute = defineAction({
   name: 'snapshot.distribute',
   title: 'send the snapshot to the hosts',
-  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts an encrypted backup on its way through the worker, which has the age identity. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot.',
+  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts and unpacks it on its way through the worker, by its content: age, gzip, zlib, zip and zstd, to a database of at most 32 GiB. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     host: z
       .string()
-      .describe(`The host that has the snapshot, or ${workersMachine} for the machine of the worker`),
+      .describe(
+        `The host that has the snapshot, @NAME for a bucket, or ${workersMachine} for the machine of the worker`,
+      ),
     path: z.string().describe('Path of the snapshot on that host'),
     to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
+    addHash: z
+      .boolean()
+      .default(false)
+      .describe('Add the hash to a database that has none, so that it can be restored. `hashed` tells of it'),
   }),
   output: z.strictObject({
     paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
     sha256: z.string().describe('SHA-256 of the file on every host'),
     backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),
+    hashed: z.boolean().describe('The snapshot had a hash of its own'),
+    unknown: z.array(z.string()).describe('What nobody can know about it, as sentences'),
   }),
   example: {
     cluster: 'demo',
@@ -84,26 +94,38 @@ export const snapshotDistribute = defineAction({
     path: '/var/lib/quorate/backups/demo.db',
     to: ['host-1', 'host-2'],
   },
-  // Tests of runbooks may leave this output out.
-  complete: (given) => ({ ...given, backups: listOf(given['backups']) }),
+  // Tests of runbooks may leave these outputs out.
+  complete: (given) => ({ hashed: true, unknown: [], ...given, backups: listOf(given['backups']) }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [snapshotDecryptable, roomForSnapshot],
-  run: async ({ cluster, host, path, to }, context) => {
-    const found = await findSnapshot(context, { cluster, host, path })
+  run: async ({ cluster: name, ...asked }, context) => {
+    const cluster = clusterNamed(context.inventory, name)
+    const found = await findSnapshot(context, cluster, asked)
     if ('is' in found) throw new ActionError(found.why)
     const { backup } = found
-    const through = await decryption(clusterNamed(context.inventory, cluster), path)
-    const sent = await distribute(context, { host, path, to, backup, through })
-    return { ...sent, backups: backup ? [viewOf(backup, '', 'sound')] : [] }
+    const distribution = { ...asked, backup }
+    const file = basename(asked.path).replace(/(\.(age|gz|zlib|zip|zst))+$/, '') || 'snapshot'
+    const { first, isBare } = passesWorker(asked.host, found)
+      ? await sendToFirst(context, cluster, file, distribution)
+      : await copyOnSource(context, file, distribution)
+    return {
+      ...(await spread(context, first, file, distribution)),
+      backups: backup ? [viewOf(backup, '', 'sound')] : [],
+      hashed: !isBare,
+      unknown: unknownAbout({ backup, isBare }),
+    }
   },
 })
+
+const passesWorker = (host: string, { packings, isBare }: NamedSnapshot): boolean =>
+  isNoHost(host) || packings.length > 0 || isBare
 
 interface Distribution {
   readonly host: string
   readonly path: string
   readonly to: readonly string[]
+  readonly addHash: boolean
   readonly backup: Backup | undefined
-  readonly through: Transform | undefined
 }
 
 interface Distributed {
@@ -111,40 +133,61 @@ interface Distributed {
   readonly sha256: string
 }
 
-async function distribute(context: ActionContext, distribution: Distribution): Promise<Distributed> {
-  const { host, path, to, backup, through } = distribution
-  const file = basename(path).replace(/\.age$/, '')
-  const placeOn = (name: string): FileOnHost => ({
-    host: context.host(name),
-    path: `${receivedIn(context.host(name), context)}/${file}`,
-  })
-  const send = async (target: string): Promise<string> => {
-    const [place, sha256] = [placeOn(target), backup?.manifest.sha256]
-    if (sha256 !== undefined && (await digestOf(place.host, place.path).catch(() => '')) === sha256)
-      return sha256
-    const sent = await sendFile({
-      from: { path, ...(host !== workersMachine && { host: context.host(host) }) },
-      to: place,
+/** The host with the run's first copy. */
+interface FirstCopy {
+  readonly first: RemoteHost
+  readonly isBare: boolean
+}
+
+/** The worker may have the slowest link, so the file crosses it once. */
+async function sendToFirst(
+  context: ActionContext,
+  cluster: Cluster,
+  file: string,
+  { host, path, to: [target = ''], addHash, backup }: Distribution,
+): Promise<FirstCopy> {
+  const first = context.host(target)
+  const place = { host: first, path: `${receivedIn(first, context)}/${file}` }
+  const sha256 = backup?.manifest.sha256
+  if (sha256 !== undefined && (await digestOf(first, place.path).catch(() => '')) === sha256)
+    return { first, isBare: false }
+  const files = readableAt(context, cluster.name, host)
+  const where = files.label(path)
+  let isBare = false
+  const read = async function* () {
+    const opened = await openSnapshot(files.read(path), where, () => decryption(cluster, where))
+    try {
+      const { content, databaseBytes } = opened
+      if (databaseBytes === undefined) throw new ActionError(`${where} is not a snapshot of etcd.`)
+      yield* asSnapshot(content, { where, databaseBytes }, () => {
+        isBare = true
+        return addHash
+      })
+    } finally {
+      await opened.close()
+    }
+  }
+  await sendFile(
+    {
+      from: { files: { label: () => where, read }, path },
       signal: context.signal,
       onProgress: (done) => context.progress({ text: `sending to ${target}`, done, unit: 'bytes' }),
-      ...(through && { through }),
       ...(sha256 !== undefined && { arrives: sha256 }),
-    })
-    return sent.sha256
-  }
-  if (host === workersMachine) {
-    // A laptop has the slowest link, so the file crosses it once.
-    const [first = ''] = to
-    await send(first)
-    return spread(context, context.host(first), file, distribution)
-  }
-  if (through) {
-    const sha256 = theSame(await Promise.all(to.map(send)), path)
-    return { paths: Object.fromEntries(to.map((target) => [target, placeOn(target).path])), sha256 }
-  }
-  const argv = ['sh', '-c', copyHere, 'copy', path, receivedIn(context.host(host), context), file]
-  await context.host(host).job(jobKey(context, 'here'), { argv }, { signal: context.signal })
-  return spread(context, context.host(host), file, distribution)
+    },
+    place,
+  )
+  return { first, isBare }
+}
+
+async function copyOnSource(
+  context: ActionContext,
+  file: string,
+  { host, path }: Distribution,
+): Promise<FirstCopy> {
+  const first = context.host(host)
+  const argv = ['sh', '-c', copyHere, 'copy', path, receivedIn(first, context), file]
+  await first.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
+  return { first, isBare: false }
 }
 
 /** Copies the run's copy of the snapshot from one host to the others. */
@@ -187,6 +230,7 @@ async function spread(
 const copyHere = String.raw`
 umask 077
 [ -f "$1" ] || { echo "there is no file $1" >&2; exit 1; }
+[ "$1" != "$2/$3" ] || exit 0
 mkdir -p "$2" && cp "$1" "$2/$3.part" && mv "$2/$3.part" "$2/$3"
 `
 
@@ -215,7 +259,8 @@ export const snapshotDiscard = defineAction({
 
 async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
   // Released versions had one directory for all hosts of a machine.
-  const copies = [receivedIn(host, context), `${host.workDir}/restore/${plainName(context.run.key)}`]
+  const own = receivedIn(host, context)
+  const copies = [own, `${own}.scratch`, `${host.workDir}/restore/${plainName(context.run.key)}`]
   const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }
@@ -226,15 +271,6 @@ async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLa
  */
 export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
   return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
-}
-
-async function decryption({ name, backup }: Cluster, path: string): Promise<Transform | undefined> {
-  if (!path.endsWith('.age')) return undefined
-  if (backup?.identity !== undefined) return decryptWith(backup.identity)
-  throw new RefusedError(
-    `${path} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
-    { precondition: 'snapshot-decryptable' },
-  )
 }
 
 /** Returns the SHA-256 of a file. Throws `ActionError` if the file does not exist. */
@@ -260,10 +296,4 @@ function refuseChanged(backup: Backup | undefined, sha256: string, path: string)
   throw new ActionError(
     `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,
   )
-}
-
-function theSame(digests: readonly string[], path: string): string {
-  const [first = '', ...others] = digests
-  if (others.every((digest) => digest === first)) return first
-  throw new ActionError(`The copies of ${path} differ (SHA-256 ${digests.join(', ')}). Retry.`)
 }

@@ -97,7 +97,7 @@ export function whyTooOld(where: string, etcdVersion: string, storageVersion: st
 function whyForeign(where: string, cluster: Cluster, members: readonly string[]): string {
   if (members.some((member) => Object.hasOwn(cluster.members, member))) return ''
   const named = members.length === 0 ? 'no member' : members.join(', ')
-  return `${where} belongs to another cluster: it names ${named}, and none of the members of ${cluster.name}.`
+  return `${where} belongs to another cluster: it names ${named}, and none of the members of ${cluster.name}. If only the names have changed, set otherNames in etcd-restore-snapshot.`
 }
 
 const script = shellScript('etcd/restore/snapshot-verify.sh')

@@ -1,4 +1,5 @@
 import type { BackupView } from '../backup/view.ts'
+import { noPoint, type RestorePoint } from '../changes/point.ts'
 import { quorumOf } from '../inspect/serving.ts'
 import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { adviceWhileServing, isStartable, recommended, runs } from './recommend.ts'
@@ -18,6 +19,7 @@ interface Found {
   readonly hosts: readonly HostView[]
   readonly backups: readonly BackupView[]
   readonly newestBackup: BackupView
+  readonly point?: RestorePoint
   /** A sentence that lists stopped members with differing data; "" if no difference was found. */
   readonly differ: string
   readonly unknown: readonly string[]
@@ -29,9 +31,10 @@ export function judgeSurvey(found: Found): RecoverySurvey {
   const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
   const knownRevision = Math.max(
     0,
-    ...[...own, ...found.backups.filter((each) => each.clusterId === clusterId)].map(
-      ({ revision }) => revision,
-    ),
+    ...[
+      ...own,
+      ...[...found.backups, found.point ?? noPoint].filter((each) => each.clusterId === clusterId),
+    ].map(({ revision }) => revision),
   )
   const knownIndex = Math.max(0, ...own.map(({ index }) => index))
   const { voters = found.hosts.filter(({ member }) => member !== '').length } = found
@@ -71,6 +74,7 @@ export function judgeSurvey(found: Found): RecoverySurvey {
     differ: found.differ,
     backups: [...found.backups],
     newestBackup: found.newestBackup,
+    point: found.point ?? noPoint,
     rejected: rejectedBefore(found.newestBackup, found.backups),
     survivor,
     snapshot,
@@ -144,11 +148,13 @@ function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Kn
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
-function snapshotChoice({ newestBackup: newest, backups }: Found, known: Known): RecoveryWay {
+function snapshotChoice({ newestBackup: newest, backups, point }: Found, known: Known): RecoveryWay {
   const rejected = rejectedBefore(newest, backups)
   if (newest.path === '') return { ...none, loses: ['No sound backup was found.', ...rejected].join(' ') }
-  const { host, path, revision, takenAt } = newest
-  const since = `The writes after revision ${revision}, taken at ${takenAt}`
+  const { host, path, revision, takenAt } = point ?? newest
+  const since = point?.wholeUntil
+    ? `The writes after revision ${revision}. With the continuous backup, the data is whole up to ${point.wholeUntil}`
+    : `The writes after revision ${revision}, taken at ${takenAt}`
   const loss =
     newest.clusterId === known.clusterId
       ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
@@ -160,6 +166,7 @@ function snapshotChoice({ newestBackup: newest, backups }: Found, known: Known):
     `${since}.`,
     lossText(loss, `revisions up to the highest known one (${known.revision})`),
     ...rejected,
+    ...(point?.problems ?? []),
   ].join(' ')
   return { possible: true, host, path, revision, at: takenAt, loses }
 }

@@ -4,6 +4,7 @@ import type { Values } from '../../../dsl/util/json.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { yesNoUnknown } from '../inspect/inspection.ts'
 import { backupView } from '../backup/view.ts'
+import { noPoint, restorePoint } from '../changes/point.ts'
 import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 
 const text = z.string()
@@ -104,9 +105,10 @@ export const survey = z.strictObject({
   startable: z.array(text).describe('Hosts of members whose stopped etcd has its data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
   newestBackup: backupView.describe('The newest sound backup; its path is "" if there is none'),
+  point: restorePoint.describe('The latest state with the continuous backup; its path is "" without one'),
   rejected: z.array(text).describe('Why each later backup cannot be used, one sentence each'),
   survivor: choice.describe('Making a new cluster from the most advanced data directory'),
-  snapshot: choice.describe('Restoring the newest sound backup'),
+  snapshot: choice.describe('Restoring the newest sound backup, with the changes after it'),
   losesBy: z.record(text, text).describe('The `loses` of each way by its name; "" for "start"'),
   mendFirst: text.describe(
     'What to repair so that the members serve again with their data, as a sentence; "" if nothing was found',
@@ -151,6 +153,7 @@ export function completeSurvey(given: Values): Json {
     instead: works ? useWorkingCluster : '',
     startable: startable.map((host) => host['host'] ?? ''),
     ...given,
+    point: { ...noPoint, ...fieldsOf(given['point']) },
     ...('hosts' in given && { hosts: hosts.map((host) => ({ service: 'unknown', ...host })) }),
     survivor: { host: '', ...fieldsOf(given['survivor']) },
     snapshot: { host: '', path: '', ...fieldsOf(given['snapshot']) },

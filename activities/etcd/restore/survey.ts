@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { describeBackups } from '../backup/view.ts'
+import { findLatestPoint } from '../changes/point.ts'
 import { hostsOf } from '../client/pool.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
@@ -42,7 +43,10 @@ export const recoverSurvey = defineAction({
     const missed =
       kept.newest.clusterId !== clusterId && kept.backups.some((backup) => backup.clusterId === clusterId)
     const own = missed ? await describeBackups(context, cluster, verify, clusterId) : kept
-    const { backups, newest, unknown } = own.newest.path === '' ? kept : own
+    const used = own.newest.path === '' ? kept : own
+    const { backups, newest, unknown } = used
+    const asked = { read: false, clusterId: newest.clusterId }
+    const point = newest.path === '' ? undefined : await findLatestPoint(context, cluster, used, asked)
     return judgeSurvey({
       lost: quorum.recoverable,
       verdict: quorum.lost,
@@ -53,6 +57,7 @@ export const recoverSurvey = defineAction({
       hosts,
       backups,
       newestBackup: newest,
+      ...(point && { point }),
       differ: compared.differ,
       unknown: [...unknown, ...compared.unknown],
     })

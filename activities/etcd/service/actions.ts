@@ -102,29 +102,33 @@ export const serviceStop = defineAction({
   probe: async (asked, context) =>
     (await whyRunning(asked, context)) === '' ? { state: 'stopped' } : undefined,
   run: async (asked, context) => {
-    const { host } = placeOf(asked, context)
-    const { memberId, identity } = await checkServing(asked, context)
-    const leaving =
-      memberId !== undefined && guardsStop(asked, context)
-        ? await leavingFrom(context, asked.cluster, asked.host, memberId)
-        : undefined
-    const argv = stopCommand(asked, context, identity)
-    await host.job(jobKey(context), { argv }, { signal: context.signal })
-    const [running, noQuorum] = await Promise.all([
-      whyRunning(asked, context),
-      leaving && whyNoQuorumLeft(context, asked.cluster, leaving),
-    ])
-    if (running !== '') {
-      throw new ActionError(
-        `etcd on ${asked.host} was stopped, but ${running}. Find the process there and end it, then retry.`,
-      )
-    }
-    if (noQuorum !== undefined) await startAgain(asked, context, noQuorum)
+    await stopMember(asked, context)
     return { state: 'stopped' }
   },
 })
 
 type Stop = Input & { readonly alone: boolean }
+
+export async function stopMember(asked: Stop, context: ActionContext): Promise<void> {
+  const { host } = placeOf(asked, context)
+  const { memberId, identity } = await checkServing(asked, context)
+  const leaving =
+    memberId !== undefined && guardsStop(asked, context)
+      ? await leavingFrom(context, asked.cluster, asked.host, memberId)
+      : undefined
+  const argv = stopCommand(asked, context, identity)
+  await host.job(jobKey(context), { argv }, { signal: context.signal })
+  const [running, noQuorum] = await Promise.all([
+    whyRunning(asked, context),
+    leaving && whyNoQuorumLeft(context, asked.cluster, leaving),
+  ])
+  if (running !== '') {
+    throw new ActionError(
+      `etcd on ${asked.host} was stopped, but ${running}. Find the process there and end it, then retry.`,
+    )
+  }
+  if (noQuorum !== undefined) await startAgain(asked, context, noQuorum)
+}
 
 /** Returns true if the cluster must keep its quorum during the stop, and no person has overridden a guard. */
 function guardsStop({ alone }: Stop, { quorum, overrides = [] }: ActionContext): boolean {

@@ -1,4 +1,4 @@
-import { type Readable, Transform } from 'node:stream'
+import { PassThrough, Transform } from 'node:stream'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import type { OwnHost } from './own-host.ts'
@@ -194,7 +194,7 @@ export class SshHost implements RemoteHost {
   }
 
   /**
-   * Runs `argv` here and pipes the output of `readArgv` on `source` into it, transformed by `through`. Makes no retry.
+   * Runs `argv` here and pipes the output of `readArgv` on `source` into it. Makes no retry.
    * The caller must compare digests, because a source that breaks off looks like one that ended. Throws the errors of
    * `exec`.
    */
@@ -203,7 +203,6 @@ export class SshHost implements RemoteHost {
     readArgv: readonly string[],
     argv: readonly string[],
     signal: AbortSignal | undefined,
-    through: (read: Readable) => Readable = (read) => read,
   ): Promise<Exited> {
     const writing = this.privilegedArgv(argv)
     return this.#observed({ kind: 'exec', host: this.name, argv: writing }, async () => {
@@ -211,7 +210,7 @@ export class SshHost implements RemoteHost {
       const reader = await source.#explained(reading, source.#channel(reading))
       const mark = new AfterMark()
       const unmark = new Transform({ transform: (chunk: Buffer, _, done) => done(null, mark.rest(chunk)) })
-      const stdin = through(reader.pipe(unmark))
+      const stdin = reader.pipe(unmark)
       try {
         return await this.#explained(writing, this.run(writing, { stdin, signal }))
       } finally {
@@ -220,6 +219,35 @@ export class SshHost implements RemoteHost {
         reader.close()
       }
     })
+  }
+
+  /** Yields the output of a command as fast as the caller takes it. Returns its end. Throws the errors of `exec`. */
+  async *output(
+    argv: readonly string[],
+    signal: AbortSignal,
+  ): AsyncGenerator<Buffer, Omit<Exited, 'stdout'>> {
+    const all = this.privilegedArgv(argv)
+    const channel = await this.#explained(all, this.#channel(all))
+    let stderr = ''
+    channel.stderr.on('data', (chunk: Buffer) => (stderr = `${stderr}${chunk.toString()}`.slice(-2000)))
+    const closed = new Promise<unknown>((resolve) => channel.once('close', resolve))
+    const chunks = channel.pipe(new PassThrough())
+    const abort = () => chunks.destroy(new ActionError('The reading was cancelled.'))
+    signal.addEventListener('abort', abort, { once: true })
+    void closed.then(() => chunks.end())
+    try {
+      signal.throwIfAborted()
+      const mark = new AfterMark()
+      for await (const chunk of chunks) yield mark.rest(chunk)
+      const code = await closed
+      if (typeof code === 'number') return { code, stderr }
+      throw this.#explain(all, new ConnectionLost('no exit code came', true))
+    } finally {
+      signal.removeEventListener('abort', abort)
+      // A channel stays open until its output was read.
+      channel.unpipe().resume()
+      channel.close()
+    }
   }
 
   /** Connects from this host to a TCP port. Throws `ConnectionLost`, or an error of a login. */

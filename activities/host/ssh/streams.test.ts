@@ -1,8 +1,10 @@
+import { Readable } from 'node:stream'
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from './hosts.ts'
-import { pipeBetween, readBytes } from './streams.ts'
+import type { RemoteHost } from './remote-host.ts'
+import { pipeTo, readBytes, readOutput } from './streams.ts'
 
 jest.setTimeout(30_000)
 
@@ -32,13 +34,7 @@ test('a connection that breaks while bytes are read is a failure of the host', a
 test('a connection that breaks in a pipe is a failure of the receiving host', async () => {
   hosts = createHosts(lab.inventory)
   const [from, to] = [hosts.host('a'), hosts.host('b')]
-  const piping = pipeBetween({
-    from,
-    read: endless,
-    to,
-    write: ['sh', '-c', 'touch piping; cat >/dev/null'],
-    signal,
-  })
+  const piping = pipeBetween(from, to, ['sh', '-c', 'touch piping; cat >/dev/null'])
   const begun = to.exec({ argv: ['sh', '-c', 'until [ -e piping ]; do sleep 0.1; done'] })
   void begun.then(() => lab.processes['b']?.dropConnections())
   await expect(piping).rejects.toMatchObject({
@@ -51,11 +47,24 @@ test('pipes to a host that cannot be reached leave the sending host free', async
   hosts = createHosts(withoutLogin(lab.inventory, 'b'))
   const [from, to] = [hosts.host('a'), hosts.host('b')]
   for (let tries = 0; tries < 8; tries++)
-    await expect(pipeBetween({ from, read: endless, to, write: ['cat'], signal })).rejects.toThrow(
-      /login failed/,
-    )
+    await expect(pipeBetween(from, to, ['cat'])).rejects.toThrow(/login failed/)
   expect(await from.exec({ argv: ['echo', 'free'] })).toMatchObject({ stdout: 'free\n' })
 })
+
+test('output that breaks off is no output that has ended', async () => {
+  hosts = createHosts(lab.inventory)
+  const reading = async () => {
+    let dropping: Promise<unknown> | undefined
+    for await (const _ of readOutput(hosts.host('a'), endless, 'it', signal))
+      dropping ??= lab.processes['a']?.dropConnections()
+  }
+  await expect(reading()).rejects.toMatchObject({ name: 'UnknownOutcomeError' })
+})
+
+async function pipeBetween(from: RemoteHost, to: RemoteHost, write: readonly string[]) {
+  const read = Readable.from(readOutput(from, endless, 'it', signal)).on('error', () => {})
+  return pipeTo(to, 'it', write, () => read, signal).finally(() => read.destroy())
+}
 
 function withoutLogin(inventory: Inventory, name: string): Inventory {
   const host = inventory.hosts[name]

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream'
 import { ActionError } from '../../common/failure.ts'
 import { SshHost } from './hosts.ts'
 import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
-import type { Exited, RemoteHost } from './remote-host.ts'
+import { type Exited, type RemoteHost, whyFailed } from './remote-host.ts'
 
 /**
  * Passes the output of a command to `take` in chunks, until `take` returns false or the command ends. Throws
@@ -32,22 +32,15 @@ export async function readBytes(
   }
 }
 
-export interface Pipe {
-  readonly from: RemoteHost
-  /** The command whose output is sent. */
-  readonly read: readonly string[]
-  readonly to: RemoteHost
-  /** The command that gets the data on its stdin. */
-  readonly write: readonly string[]
-  /** Transforms the data on its way. */
-  readonly through?: (read: Readable) => Readable
-  readonly signal: AbortSignal
-}
-
-/** Pipes the output of a command into a command on another host, through this process. See `SshHost.receiveFrom`. */
-export function pipeBetween({ from, read, to, write, through, signal }: Pipe): Promise<Exited> {
-  to.refuseTransfer?.(`the output of \`${read.join(' ')}\` on ${from.name}`)
-  return overSsh(to).receiveFrom(overSsh(from), read, write, signal, through)
+/** Yields the output of a command that reads. `what` names the output. Throws `ActionError` if the command fails. */
+export async function* readOutput(
+  host: RemoteHost,
+  argv: readonly string[],
+  what: string,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const exited = yield* overSsh(host.readFrom ?? host).output(argv, signal)
+  if (exited.code !== 0) throw new ActionError(`${what} cannot be read: ${whyFailed(exited)}.`)
 }
 
 /** Pipes data of this process into a command. `what` names the data in a plan. See `SshHost.send`. */
@@ -57,9 +50,10 @@ export function pipeTo(
   write: readonly string[],
   read: () => Readable,
   signal: AbortSignal,
+  onStdout?: (chunk: Buffer) => void,
 ): Promise<Exited> {
   to.refuseTransfer?.(what)
-  return overSsh(to).send(write, { stdin: read(), signal })
+  return overSsh(to).send(write, { stdin: read(), signal, ...(onStdout && { onStdout }) })
 }
 
 /** Connects from a host to a TCP port. A plan does so too, so the caller must change nothing through the connection. */

@@ -1,0 +1,157 @@
+import { createHash } from 'node:crypto'
+import { constants, open } from 'node:fs/promises'
+import { dirname } from 'node:path/posix'
+import { Readable } from 'node:stream'
+import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
+import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
+import { errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
+import { ActionError } from '../../common/failure.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { measureSize } from '../../host/inspect/room.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { pipeTo, readOutput } from '../../host/ssh/streams.ts'
+
+/** Files on a host, in a bucket or on the worker's machine. Calls throw `ActionError` if the place gives no answer. */
+export interface ReadableFiles {
+  /** For a sentence: "/srv/a.db on h1". */
+  label(path: string): string
+  /** Undefined if there is no such file. */
+  size(path: string): Promise<number | undefined>
+  /** Throws if the file cannot be read to its end. */
+  read(path: string): AsyncIterable<Buffer>
+}
+
+export interface StoredFiles extends ReadableFiles {
+  /** Yields the names of the files and folders in a directory that sort behind `after`, in order. */
+  list(directory: string, after?: string): AsyncIterable<string>
+  /** Writes a small file at once, and makes its directory. */
+  put(path: string, content: Buffer): Promise<void>
+  /** Removes files in the given order. Stops at one that is locked, and returns false then. */
+  remove(directory: string, names: readonly string[]): Promise<boolean>
+}
+
+export interface BucketFiles extends StoredFiles {
+  /** Writes a stream of any size. First drops the unfinished uploads whose keys begin with `leftovers`. */
+  upload(path: string, content: Readable, leftovers: string): Promise<void>
+}
+
+declare module '../../engine/action/action.ts' {
+  interface SystemClients {
+    /** Returns a bucket that the inventory names for a cluster's backups. `place` is `@NAME`. */
+    bucket(cluster: string, place: string, signal: AbortSignal): BucketFiles
+  }
+}
+
+export type PlaceContext = Pick<ActionContext, 'host' | 'bucket' | 'signal'>
+
+/** `place` is a host or `@NAME`. */
+export const filesAt = (context: PlaceContext, cluster: string, place: string): StoredFiles =>
+  isNoHost(place)
+    ? context.bucket(cluster, place, context.signal)
+    : hostFiles(context.host(place), context.signal)
+
+/** `place` may also be the worker's machine. */
+export const readableAt = (context: PlaceContext, cluster: string, place: string): ReadableFiles =>
+  place === workersMachine ? workerFiles : filesAt(context, cluster, place)
+
+/** The top of a bucket is the directory "". */
+export const pathIn = (directory: string, name: string): string =>
+  directory === '' ? name : `${directory}/${name}`
+
+export const directoryOf = (path: string): string => (path.includes('/') ? dirname(path) : '')
+
+export const sha256Of = (content: Buffer | string): string =>
+  createHash('sha256').update(content).digest('hex')
+
+/** Reads a file into memory. Throws `ActionError` if it has more than `mostBytes`. */
+export async function readWhole(files: ReadableFiles, path: string, mostBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of files.read(path)) {
+    bytes += chunk.length
+    if (bytes > mostBytes) throw new ActionError(`${files.label(path)} has more than ${mostBytes} bytes.`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
+  const label = (path: string): string => `${path} on ${host.name}`
+  const send = async (path: string, script: string, input: Buffer, verb: string): Promise<void> => {
+    const argv = ['sh', '-c', script, 'files', path]
+    const exited = await pipeTo(host, label(path), argv, () => Readable.from([input]), signal)
+    if (exited.code !== 0) throw new ActionError(`${label(path)} cannot be ${verb}: ${whyFailed(exited)}.`)
+  }
+  return {
+    label,
+    size: (path) => measureSize(host, path),
+    read: (path) => readOutput(host, ['cat', '--', path], label(path), signal),
+    async *list(directory, after = '') {
+      let rest = ''
+      const argv = ['sh', '-c', listScript, 'list', directory, after]
+      for await (const chunk of readOutput(host, argv, label(directory), signal)) {
+        const lines = `${rest}${chunk.toString('latin1')}`.split('\n')
+        rest = lines.pop() ?? ''
+        yield* lines
+      }
+    },
+    put: (path, content) => send(path, putScript, content, 'written'),
+    async remove(directory, names) {
+      await send(directory, removeScript, Buffer.from(names.map((name) => `${name}\n`).join('')), 'cleared')
+      return true
+    },
+  }
+}
+
+/** Arguments: directory, the name to begin after. */
+const listScript = String.raw`
+[ -d "$1" ] || exit 0
+[ -r "$1" ] && [ -x "$1" ] || { echo 'permission denied' >&2; exit 1; }
+LC_ALL=C ls -- "$1" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
+`
+
+/** Argument: path. `ls` does not show the partial file. */
+const putScript = String.raw`
+umask 077
+directory=$(dirname "$1") && mkdir -p "$directory" && part=$directory/.part-$$ || exit 1
+trap 'rm -f "$part"' EXIT
+cat >"$part" && { sync "$part" 2>/dev/null || sync; } && mv "$part" "$1" && { sync "$directory" 2>/dev/null || sync; }
+`
+
+/** Argument: directory, which goes too if it is empty then. Input: plain names. */
+const removeScript = 'cd -- "$1" || exit 0; xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null || :; }'
+
+const workerFiles: ReadableFiles = {
+  label: (path) => `${path} on the worker's machine`,
+  async size(path) {
+    const file = await openOwn(path).catch((error: unknown) => {
+      if (error instanceof Error && errorCodeOf(error.cause) === 'ENOENT') return undefined
+      throw error
+    })
+    try {
+      const found = await file?.stat()
+      return found?.isFile() ? found.size : undefined
+    } finally {
+      await file?.close()
+    }
+  },
+  async *read(path) {
+    const file = await openOwn(path)
+    try {
+      yield* file.createReadStream()
+    } catch (cause) {
+      throw unreadable(path, cause)
+    }
+  },
+}
+
+/** Without the flag, opening a named pipe waits for a writer. */
+const openOwn = (path: string) =>
+  open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch((cause: unknown) => {
+    throw unreadable(path, cause)
+  })
+
+const unreadable = (path: string, cause: unknown): ActionError =>
+  new ActionError(`${workerFiles.label(path)} cannot be read (${errorCodeOf(cause) || messageOf(cause)}).`, {
+    cause,
+  })

@@ -1,0 +1,90 @@
+import { createHash } from 'node:crypto'
+import { type IncomingMessage, request as plain } from 'node:http'
+import { request as secure } from 'node:https'
+import { proxyFor } from '../../../dsl/util/proxy.ts'
+import { proxyUrl, requestThrough } from '../../common/http/proxy.ts'
+
+/** A request as AWS's SDK hands it to its `requestHandler`, signed. */
+interface SignedRequest {
+  readonly method: string
+  readonly protocol: string
+  readonly hostname: string
+  readonly port?: number
+  readonly path: string
+  readonly query?: Readonly<Record<string, string | readonly string[] | null>>
+  readonly headers: Readonly<Record<string, string>>
+  readonly body?: string | Uint8Array
+}
+
+/** A store that is silent for so long counts as dead. It may need longer while it moves a file's content. */
+const silentMs = { asking: 10_000, moving: 30_000 }
+
+/** Carries the requests of the SDK. Its own handler knows no proxy, and repeats a request that has stalled. */
+export function s3Transport(signal: AbortSignal) {
+  return {
+    async handle(request: SignedRequest) {
+      const { method, body, query = {} } = request
+      const isMoving = body !== undefined || query['x-id'] === 'GetObject'
+      const answer = await send(request, isMoving ? silentMs.moving : silentMs.asking, signal)
+      if (method === 'HEAD') answer.resume()
+      const headers = Object.entries(answer.headers).map(([name, value]) => [name, String(value)])
+      return {
+        response: { statusCode: answer.statusCode ?? 0, headers: Object.fromEntries(headers), body: answer },
+      }
+    },
+  }
+}
+
+async function send(request: SignedRequest, limitMs: number, outer: AbortSignal): Promise<IncomingMessage> {
+  const { method, body, headers: signed } = request
+  const url = urlOf(request)
+  const silence = () => new Error(`no answer for ${limitMs / 1000} s`)
+  const stop = new AbortController()
+  const abort = () => stop.abort(outer.reason)
+  outer.throwIfAborted()
+  outer.addEventListener('abort', abort, { once: true })
+  const forget = () => outer.removeEventListener('abort', abort)
+  const headers = Object.fromEntries(
+    Object.entries(signed).filter(([name]) => name.toLowerCase() !== 'expect'),
+  )
+  const options = { method, headers, signal: stop.signal }
+  const proxy = proxyFor(url, process.env)
+  const tunnelTimer = setTimeout(() => stop.abort(silence()), limitMs)
+  try {
+    const sent = proxy
+      ? await requestThrough(proxyUrl(proxy), url, options)
+      : (url.protocol === 'https:' ? secure : plain)(url, options)
+    clearTimeout(tunnelTimer)
+    return await new Promise((resolve, reject) => {
+      let answer: IncomingMessage | undefined
+      // `ClientRequest.setTimeout` begins only once the socket has connected.
+      sent.on('socket', (socket) => socket.setTimeout(limitMs))
+      sent.setTimeout(limitMs, () => (answer ?? sent).destroy(silence()))
+      sent.on('error', reject).once('close', forget)
+      sent.once('response', (response) => resolve((answer = response.on('error', () => {}))))
+      sent.end(body)
+    })
+  } catch (error) {
+    clearTimeout(tunnelTimer)
+    forget()
+    throw stop.signal.aborted ? stop.signal.reason : error
+  }
+}
+
+function urlOf({ protocol, hostname, port, path, query = {} }: SignedRequest): URL {
+  const pairs = Object.entries(query).flatMap(([name, value]) =>
+    [value ?? ''].flat().map((one) => `${encodeURIComponent(name)}=${encodeURIComponent(one)}`),
+  )
+  return new URL(
+    `${protocol}//${hostname}${port ? `:${port}` : ''}${path}${pairs.length > 0 ? '?' : ''}${pairs.join('&')}`,
+  )
+}
+
+/**
+ * Adds the digest of a request's content. A bucket with object lock demands it, and stores differ on newer checksums.
+ * Source: Amazon S3 API reference, PutObject, `Content-MD5`.
+ */
+export function addDigest(request: { headers: Record<string, string>; readonly body?: unknown }): void {
+  if (request.body instanceof Uint8Array)
+    request.headers['content-md5'] = createHash('md5').update(request.body).digest('base64')
+}

@@ -1,0 +1,105 @@
+import { basename } from 'node:path/posix'
+import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
+import { ActionError, isHostFailure, InputError } from '../../common/failure.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import type { Transform } from './age.ts'
+import { hostFiles, pathIn } from './files.ts'
+import type { BackupManifest } from './manifest.ts'
+import { sendFile, type Sending, type SentFile, uploadFile } from './send-file.ts'
+import type { TakenSnapshot } from './snapshot.ts'
+import { type Backup, type BackupPlace, findBackups } from './store.ts'
+
+export interface Storing {
+  /** The host of the member, which has the snapshot. */
+  readonly from: string
+  readonly taken: TakenSnapshot
+  readonly encrypt: Transform | undefined
+  readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
+}
+
+export interface StoredCopies {
+  readonly copies: readonly [Backup, ...Backup[]]
+  /** A sentence for each place that has no copy. */
+  readonly missed: readonly string[]
+}
+
+/** Stores a snapshot in all places at the same time, unless an earlier try has. Throws if no place has it then. */
+export async function storeCopies(
+  context: ActionContext,
+  places: readonly BackupPlace[],
+  storing: Storing,
+): Promise<StoredCopies> {
+  const { taken, encrypt, facts } = storing
+  const file = `${basename(taken.path)}${encrypt ? '.age' : ''}`
+  const looks = await Promise.all(places.map((place) => findBackups(context, facts.cluster, [place])))
+  const known = looks.flatMap(({ backups }) => backups)
+  const isThis = ({ manifest, present }: Backup) =>
+    present && manifest.file === file && manifest.sha256 === taken.sha256
+  const sequence = 1 + Math.max(0, ...known.map(({ manifest }) => manifest.sequence))
+  const shared = known.find(isThis)?.manifest ?? { ...facts, sequence, file }
+  const ends = await Promise.allSettled(
+    places.map(async (place, at): Promise<Backup> => {
+      const { backups = [], silent = [], unknown = [] } = looks[at] ?? {}
+      // It would only cost another timeout.
+      if (silent.length > 0 && places.length > 1) throw new ActionError(unknown.join(' '))
+      const earlier = backups.find(isThis)
+      if (earlier) return earlier
+      const path = pathIn(place.directory, file)
+      const { sizeBytes, sha256 } = await storeFile(context, { ...place, path }, storing)
+      const manifest = { ...shared, storedBytes: sizeBytes, storedSha256: sha256 }
+      await writeManifest(context, { host: place.host, path, manifest, present: true }, at)
+      return { host: place.host, path, manifest, present: true }
+    }),
+  )
+  const [first, ...others] = ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : []))
+  const errors = ends.flatMap((end): unknown[] => (end.status === 'rejected' ? [end.reason] : []))
+  const missed = errors.map((error) => {
+    if (places.length > 1 && (isHostFailure(error) || error instanceof InputError)) return error.message
+    throw error
+  })
+  if (first === undefined) throw new ActionError(`No place has taken the backup. ${missed.join(' ')}`)
+  return { copies: [first, ...others], missed }
+}
+
+async function storeFile(
+  context: ActionContext,
+  { host, directory, path }: BackupPlace & { readonly path: string },
+  { from, taken, encrypt, facts }: Storing,
+): Promise<SentFile> {
+  if (host === from && path === taken.path) return taken
+  const { signal } = context
+  const sending: Sending = {
+    from: { files: hostFiles(context.host(from), signal), path: taken.path },
+    sha256: taken.sha256,
+    signal,
+    ...(encrypt && { through: encrypt }),
+    onProgress: (done) => context.progress({ text: 'storing', done, total: taken.sizeBytes, unit: 'bytes' }),
+  }
+  if (!isNoHost(host)) return sendFile(sending, { host: context.host(host), path })
+  // One run at a time works on a cluster, so every other upload of its backups is dead.
+  const leftovers = pathIn(directory, `${plainName(facts.cluster)}-r0`)
+  return uploadFile(sending, { bucket: context.bucket(facts.cluster, host, signal), path, leftovers })
+}
+
+/** Without a manifest, a file does not count as a backup. */
+async function writeManifest(
+  context: ActionContext,
+  { host, path, manifest }: Backup,
+  at: number,
+): Promise<void> {
+  const { signal } = context
+  const stdin = `${JSON.stringify(manifest, undefined, 2)}\n`
+  if (isNoHost(host))
+    return context.bucket(manifest.cluster, host, signal).put(`${path}.json`, Buffer.from(stdin))
+  const argv = ['sh', '-c', script, 'manifest', `${path}.json`]
+  await context
+    .host(host)
+    .job(jobKey(context, at === 0 ? 'manifest' : `manifest.${at}`), { argv, stdin }, { signal })
+}
+
+const script = String.raw`
+umask 077
+cat >"$1.new" && { sync "$1.new" 2>/dev/null || sync; } && mv "$1.new" "$1"
+`

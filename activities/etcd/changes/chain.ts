@@ -1,0 +1,166 @@
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { ActionError } from '../../common/failure.ts'
+import { collect, inOrder } from '../../common/in-order.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { decryption, type Transform } from '../backup/age.ts'
+import { pathIn, readWhole, type StoredFiles } from '../backup/files.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import type { BackupPlace } from '../backup/store.ts'
+import {
+  decodePiece,
+  markOf,
+  mostPieceBytes,
+  paddedRevision,
+  type Piece,
+  type PieceContent,
+  pieceNamed,
+} from './piece.ts'
+
+/**
+ * A chain is a directory with the pieces of one unbroken history. The cluster ID cannot stand for that:
+ * `--force-new-cluster` keeps it, and gives out lost revisions a second time.
+ */
+export interface Chain {
+  readonly directory: string
+  readonly clusterId: string
+  readonly startMs: number
+  /** The revision of the cluster at the start. */
+  readonly from: number
+}
+
+/** The places that can have chains. The members' own hosts have none. */
+export const chainPlaces = ({ backup }: Pick<Cluster, 'backup'>) =>
+  (backup?.places ?? []).flatMap(({ host, ...place }) => (host === undefined ? [] : [{ ...place, host }]))
+
+const chainsIn = (place: BackupPlace, cluster: string): string =>
+  pathIn(place.directory, `${plainName(cluster)}.changes`)
+
+export const chainAt = (place: BackupPlace, cluster: string, start: Omit<Chain, 'directory'>): Chain => ({
+  ...start,
+  directory: pathIn(chainsIn(place, cluster), `${start.startMs}-${start.clusterId}-${start.from}`),
+})
+
+/** Oldest first. */
+export async function listChains(
+  files: StoredFiles,
+  place: BackupPlace,
+  cluster: string,
+): Promise<readonly Chain[]> {
+  return (await collect(files.list(chainsIn(place, cluster)))).flatMap((name) => {
+    const [, startMs, clusterId = '', from] = /^(\d{13})-([\da-f]{1,16})-(\d{1,16})$/.exec(name) ?? []
+    if (startMs === undefined) return []
+    return chainAt(place, cluster, { clusterId, startMs: Number(startMs), from: Number(from) })
+  })
+}
+
+/** 31 days have 2.7 million seconds. */
+const mostPieces = 3_000_000
+
+/** Lists the pieces that end at `revision` or later, until `isEnough`. Sorts them by their beginning. */
+export async function listPieces(
+  files: StoredFiles,
+  directory: string,
+  revision: number,
+  isEnough: (piece: Piece) => boolean = () => false,
+): Promise<readonly Piece[]> {
+  const pieces: Piece[] = []
+  for await (const name of files.list(directory, paddedRevision(revision))) {
+    const piece = pieceNamed(name)
+    if (piece === undefined) continue
+    if (pieces.push(piece) > mostPieces)
+      throw new ActionError(`${files.label(directory)} has more than ${mostPieces} pieces.`)
+    if (isEnough(piece)) break
+  }
+  return pieces.toSorted((a, b) => a.first - b.first || a.last - b.last || a.wholeMs - b.wholeMs)
+}
+
+/** A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0. */
+export const revisionOf = ({ revision }: Pick<BackupManifest, 'revision'>): number => Math.max(1, revision)
+
+export const begunMs = ({ begunAt, takenAt }: BackupManifest): number => Date.parse(begunAt ?? takenAt)
+
+/** True if a snapshot lies after the start of a chain. It belongs to the chain if that went on after `begunMs`. */
+export const mayContinue = ({ clusterId, startMs, from }: Chain, manifest: BackupManifest): boolean =>
+  clusterId === manifest.clusterId && startMs <= Date.parse(manifest.takenAt) && from <= revisionOf(manifest)
+
+/** A piece is missing or damaged, or contradicts another. */
+export class BrokenChain extends ActionError {}
+
+/** Returns the pieces up to the first hole after a revision, and a sentence about that hole. Pure. */
+export function unbroken(
+  pieces: readonly Piece[],
+  revision: number,
+): { pieces: readonly Piece[]; hole?: string } {
+  let reached = revision
+  for (const [at, { first, last }] of pieces.entries()) {
+    if (first > reached + 1)
+      return { pieces: pieces.slice(0, at), hole: `the revisions ${reached + 1} to ${first - 1} are missing` }
+    reached = Math.max(reached, last)
+  }
+  return { pieces }
+}
+
+export interface ChainReading {
+  readonly cluster: Pick<Cluster, 'name' | 'backup'>
+  readonly files: StoredFiles
+  readonly directory: string
+  /** The result of `listPieces` for `after`. */
+  readonly pieces: readonly Piece[]
+  /** The revision of the snapshot. */
+  readonly after: number
+}
+
+const comparedRevisions = 100_000
+
+/**
+ * Yields each revision after a snapshot once, in order, piece by piece. Pieces overlap after a write whose answer was
+ * lost, and must agree then. Throws `BrokenChain` when it comes to a fault.
+ */
+export async function* readChain(
+  reading: ChainReading,
+): AsyncGenerator<PieceContent & Pick<Piece, 'wholeMs'>> {
+  const { cluster, files, directory, after } = reading
+  const { pieces, hole } = unbroken(reading.pieces, after)
+  let decrypting: Promise<Transform> | undefined
+  const read = async (piece: Piece) => {
+    if (piece.first > piece.last) return { piece, content: { revisions: [], leases: {} } }
+    const path = pathIn(directory, piece.name)
+    const decrypt = piece.isEncrypted
+      ? await (decrypting ??= decryption(cluster, files.label(path)))
+      : undefined
+    const content = await decodePiece(piece, await readWhole(files, path, mostPieceBytes), decrypt)
+    if (typeof content !== 'string') return { piece, content }
+    throw new BrokenChain(`${files.label(path)} is damaged: ${content}.`)
+  }
+  const marks = new Map<number, string>()
+  let reached = after
+  for await (const { piece, content } of inOrder(pieces, 6, read)) {
+    for (const { revision, events } of content.revisions) {
+      const mark = markOf(events)
+      if ((marks.get(revision) ?? mark) !== mark)
+        throw new BrokenChain(
+          `${files.label(pathIn(directory, piece.name))} overlaps another piece, and has other changes for the revision ${revision}.`,
+        )
+      marks.set(revision, mark).delete(revision - comparedRevisions)
+    }
+    const revisions = content.revisions.filter(({ revision }) => revision > reached)
+    yield { revisions, leases: content.leases, wholeMs: piece.wholeMs }
+    reached = Math.max(reached, piece.last)
+  }
+  if (hole !== undefined) throw new BrokenChain(`In ${files.label(directory)}, ${hole}.`)
+}
+
+/** Yields the changes after a snapshot up to a revision. Throws `BrokenChain` unless all are there. */
+export async function* changesUpTo(
+  reading: Omit<ChainReading, 'pieces'>,
+  last: number,
+): AsyncGenerator<PieceContent> {
+  const { files, directory, after } = reading
+  if (last <= after) return
+  const pieces = await listPieces(files, directory, after, (piece) => piece.first > last + comparedRevisions)
+  for await (const { revisions, leases } of readChain({ ...reading, pieces })) {
+    yield { revisions: revisions.filter(({ revision }) => revision <= last), leases }
+    if ((revisions.at(-1)?.revision ?? 0) >= last) return
+  }
+  throw new BrokenChain(`${files.label(directory)} ends before the revision ${last}.`)
+}

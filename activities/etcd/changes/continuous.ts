@@ -1,0 +1,174 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ContinuousBackup } from '../../../dsl/inventory/backup-settings.ts'
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { own } from '../../../dsl/util/json.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+import { bucketsOf } from '../backup/bucket.ts'
+import type { PlaceContext } from '../backup/files.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import { backupPlaces, findBackups } from '../backup/store.ts'
+import type { EtcdEnvironment } from '../client/environment.ts'
+import { chainPlaces, mayContinue } from './chain.ts'
+import { PlaceKeeper } from './place-keeper.ts'
+import { pruneChains } from './prune-chains.ts'
+
+/** How far each place is, by its host. A place is missing while no snapshot is known that its changes continue. */
+export type WholeTimes = Readonly<Record<string, number>>
+
+export interface ContinuousPorts {
+  readonly environment: Pick<EtcdEnvironment, 'inventory' | 'hosts' | 'etcd'>
+  readonly signal: AbortSignal
+  /** Called every second. */
+  onProgress(whole: WholeTimes): void
+  /** Tells people. `isBad` is false for the end of a trouble. */
+  tell(text: string, isBad: boolean): void
+  /** Starts a run of etcd-backup. Returns false if another run is at work on the cluster. */
+  takeSnapshot(reason: string): Promise<boolean>
+}
+
+const lookEveryMs = 5000
+const pruneEveryMs = 3_600_000
+/** People are told of a place that is so far behind. */
+const behindMs = 60_000
+
+/** Runs the continuous backup of a cluster. Returns when the inventory has none, or when the signal aborts. */
+export async function backUpContinuously(name: string, ports: ContinuousPorts): Promise<void> {
+  const backup = new Backup(ports)
+  const timer = setInterval(() => ports.onProgress(backup.wholeTimes()), 1000)
+  try {
+    let inventory: Inventory | undefined = await ports.environment.inventory()
+    while (inventory !== undefined && !ports.signal.aborted) {
+      const cluster = own(inventory.clusters, name)
+      if (cluster?.backup?.continuous === undefined) return
+      inventory = await backup.runUntilChanged(inventory, cluster, cluster.backup.continuous)
+    }
+  } finally {
+    clearInterval(timer)
+  }
+}
+
+class Backup {
+  readonly #ports: ContinuousPorts
+  readonly #startMs = Date.now()
+  #keepers = new Map<string, PlaceKeeper>()
+  readonly #behind = new Set<PlaceKeeper>()
+  #snapshots: readonly BackupManifest[] = []
+  #asked = { times: 0, nextMs: 0 }
+  #prunedMs = 0
+
+  constructor(ports: ContinuousPorts) {
+    this.#ports = ports
+  }
+
+  wholeTimes(): WholeTimes {
+    const times = [...this.#keepers.values()].flatMap((keeper) =>
+      keeper.end && this.#baseOf(keeper) ? [[keeper.place.host, keeper.end.wholeMs] as const] : [],
+    )
+    return Object.fromEntries(times)
+  }
+
+  /** Returns the next inventory in which the cluster or a host differs. While there is no valid one, the last counts. */
+  async runUntilChanged(inventory: Inventory, cluster: Cluster, settings: ContinuousBackup) {
+    const { environment, signal: outer } = this.#ports
+    const [stop, stopWriting] = [new AbortController(), new AbortController()]
+    const signal = AbortSignal.any([outer, stop.signal])
+    const context: PlaceContext = {
+      signal: stopWriting.signal,
+      host: (host) => environment.hosts(inventory).host(host, { signal: stopWriting.signal }),
+      bucket: bucketsOf(inventory, () => undefined),
+    }
+    const places = chainPlaces(cluster).filter(({ readOnly }) => !readOnly)
+    const keyed = places.map((place) => [JSON.stringify(place), place] as const)
+    this.#keepers = new Map(
+      keyed.map(([key, place]) => [key, this.#keepers.get(key) ?? new PlaceKeeper(place)]),
+    )
+    const onBreak = (why: string) =>
+      this.#ports.tell(
+        `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot follows.`,
+        true,
+      )
+    const world = { cluster, etcd: environment.etcd.cluster(cluster), context, signal, onBreak }
+    const works = [
+      ...[...this.#keepers.values()].map((keeper) => keeper.keep(world)),
+      repeat(signal, () => this.#keepSnapshots(context, cluster, settings)),
+      repeat(signal, () => this.#prune(context, cluster, settings)),
+      repeat(signal, async () => this.#tellOfLag(cluster.name)),
+    ]
+    const settingsIn = ({ clusters, hosts }: Inventory) =>
+      JSON.stringify([own(clusters, cluster.name), hosts])
+    try {
+      for (let last = inventory; await sleep(1000, true, { signal }).catch(() => false);) {
+        const next = await environment.inventory().catch(() => last)
+        if (next !== last && settingsIn(next) !== settingsIn(inventory)) return next
+        last = next
+      }
+      return undefined
+    } finally {
+      stop.abort()
+      const timer = setTimeout(() => stopWriting.abort(), 1500)
+      await Promise.all(works)
+      clearTimeout(timer)
+    }
+  }
+
+  /** The newest snapshot that the changes of a place continue. */
+  #baseOf({ end }: PlaceKeeper): BackupManifest | undefined {
+    return end && this.#snapshots.find((snapshot) => mayContinue(end.chain, snapshot))
+  }
+
+  /** A cluster that does not answer gets no run, which would only take the lock from its recovery. */
+  async #keepSnapshots(context: PlaceContext, cluster: Cluster, { snapshotEveryMs }: ContinuousBackup) {
+    const isDue = (keeper: PlaceKeeper): boolean => {
+      const takenMs = Date.parse(this.#baseOf(keeper)?.takenAt ?? '')
+      return (
+        Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs && !(Date.now() - takenMs < snapshotEveryMs)
+      )
+    }
+    const due = () => [...this.#keepers.values()].filter(isDue)
+    if (due().length === 0) return
+    await this.#readSnapshots(context, cluster)
+    const [keeper] = due()
+    if (keeper === undefined) this.#asked = { times: 0, nextMs: 0 }
+    if (keeper === undefined || Date.now() < this.#asked.nextMs) return
+    const reason = `the continuous backup ${this.#baseOf(keeper) ? 'is due for' : 'needs'} a snapshot`
+    if (!(await this.#ports.takeSnapshot(reason))) return
+    const { times } = this.#asked
+    this.#asked = { times: times + 1, nextMs: Date.now() + Math.min(60_000 * 2 ** times, 3_600_000) }
+  }
+
+  async #readSnapshots(context: PlaceContext, cluster: Cluster): Promise<void> {
+    const { backups } = await findBackups(context, cluster.name, backupPlaces(cluster, context))
+    this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
+  }
+
+  async #prune(context: PlaceContext, cluster: Cluster, { keepMs }: ContinuousBackup): Promise<void> {
+    if (Date.now() - this.#prunedMs < Math.min(pruneEveryMs, keepMs / 4)) return
+    this.#prunedMs = Date.now()
+    await this.#readSnapshots(context, cluster)
+    const kept = { snapshots: this.#snapshots, sinceMs: Date.now() - keepMs }
+    // A place that takes no changes is told of already.
+    for (const { place } of [...this.#keepers.values()].filter(({ end, trouble }) => end && trouble === ''))
+      await pruneChains(context, cluster, place, kept).catch((error: unknown) => {
+        if (!context.signal.aborted)
+          this.#ports.tell(`Old changes of ${cluster.name} were not removed. ${messageOf(error)}`, true)
+      })
+  }
+
+  #tellOfLag(name: string): void {
+    for (const keeper of this.#keepers.values()) {
+      const { place, end, trouble } = keeper
+      const isBehind = Date.now() - Math.max(end?.wholeMs ?? 0, this.#startMs) > behindMs
+      if (isBehind === this.#behind.has(keeper)) continue
+      const what = `The continuous backup of ${name} to ${place.host}`
+      const since = end ? `is whole only up to ${new Date(end.wholeMs).toISOString()}` : 'has not begun'
+      this.#behind[isBehind ? 'add' : 'delete'](keeper)
+      this.#ports.tell(isBehind ? `${what} ${since}. ${trouble}`.trim() : `${what} works again.`, isBehind)
+    }
+  }
+}
+
+/** A failure is tried again at the next turn. */
+async function repeat(signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+  for (let pauseMs = 1500; await sleep(pauseMs, true, { signal }).catch(() => false); pauseMs = lookEveryMs)
+    await work().catch(() => undefined)
+}

@@ -1,0 +1,211 @@
+import { CompareResult, CompareTarget, type IRequestOp } from 'etcd3'
+import { z } from 'zod'
+import { ActionError } from '../../common/failure.ts'
+import { count, header } from './answers.ts'
+import type { Channel } from './channel.ts'
+import { EtcdError } from './errors.ts'
+import { typedClients } from './typed-clients.ts'
+
+/** Many keys at once: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and Lease. */
+export interface Keyspace {
+  /** Reads through the quorum: every write that was acknowledged before this call has at most this revision. */
+  now(): Promise<{ readonly revision: number; readonly clusterId: string }>
+  /** Yields the keys of a range at a revision, without their values. */
+  list(range: KeyRange, revision: number): AsyncIterable<StoredKey>
+  /** 0 is the present revision. */
+  get(key: Buffer, revision: number): Promise<StoredKey | undefined>
+  /** Yields whole revisions, beginning with `from`. Throws `HistoryCompacted`, and `EtcdError` after an hour. */
+  watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
+  /** Writes in one transaction. Returns for each write whether its condition held. */
+  write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
+  /** The lifetime that a lease was granted with; undefined if it has ended. */
+  leaseSeconds(id: string): Promise<number | undefined>
+  leases(): Promise<readonly string[]>
+  /** Grants a lease anew. That deletes its keys. */
+  renewLease(id: string, seconds: number): Promise<void>
+}
+
+export interface KeyRange {
+  readonly key: Buffer
+  /** Missing for one key. */
+  readonly range_end?: Buffer
+}
+
+export interface KeyWrite {
+  readonly key: Buffer
+  /** Missing to delete the key. */
+  readonly value?: Buffer | undefined
+  readonly lease?: string
+  /** The write is made only if the key was last written at this revision; 0 if it must not exist. */
+  readonly ifAt?: number
+}
+
+export interface WatchedRevision {
+  readonly revision: number
+  readonly events: readonly (StoredKey & { readonly isDelete: boolean })[]
+}
+
+/** The ID in a key without a lease. */
+export const noLease = '0'
+
+export class HistoryCompacted extends ActionError {
+  /** The oldest revision that can be watched. */
+  readonly oldest: number
+
+  constructor(oldest: number) {
+    super(`etcd has compacted its history before the revision ${oldest}.`)
+    this.oldest = oldest
+  }
+}
+
+/** Returns the range of all keys with a prefix. It ends at the prefix with its last byte incremented. */
+export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
+  const last = prefix.findLastIndex((byte) => byte < 0xff)
+  const end = Buffer.from(prefix.subarray(0, last + 1))
+  if (last >= 0) end[last] = (end[last] ?? 0) + 1
+  const all = Buffer.from([0])
+  return { key: prefix.length === 0 ? all : Buffer.from(prefix), range_end: last < 0 ? all : end }
+}
+
+export const allKeys = rangeOf(Buffer.alloc(0))
+
+const bytes = z.instanceof(Uint8Array).transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
+
+const storedKey = z
+  .object({
+    key: bytes,
+    value: bytes,
+    create_revision: count,
+    mod_revision: count,
+    version: count,
+    lease: z.string(),
+  })
+  .transform(({ create_revision: createRevision, mod_revision: modRevision, ...same }) => ({
+    ...same,
+    createRevision,
+    modRevision,
+  }))
+
+export type StoredKey = z.output<typeof storedKey>
+
+const rangeAnswer = z.object({ header, kvs: z.array(storedKey), more: z.boolean() })
+
+const watchAnswer = z.object({
+  canceled: z.boolean(),
+  cancel_reason: z.string(),
+  compact_revision: count,
+  fragment: z.boolean(),
+  events: z.array(z.object({ type: z.number(), kv: storedKey })),
+})
+
+const txnAnswer = z.object({
+  responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
+})
+
+const pageKeys = 2000
+
+/** Sends a change. `shown` is what the record may keep of it. */
+export type SendChange = (method: string, request: object, shown: object) => Promise<unknown>
+
+export function keyspaceOver(channel: Channel, change: SendChange, signal: AbortSignal): Keyspace {
+  const read = (method: string, request: object, timeoutMs = 30_000) =>
+    channel.call(method, request, { timeoutMs, signal })
+  const { kv } = typedClients(read)
+  return {
+    async now() {
+      const quick = typedClients((method, request) => read(method, request, 2000)).kv
+      return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
+    },
+    async *list(range, revision) {
+      for (let { key } = range; ;) {
+        const page = rangeAnswer.parse(
+          await kv.range({ ...range, key, revision, keys_only: true, limit: pageKeys }),
+        )
+        yield* page.kvs
+        const last = page.kvs.at(-1)
+        if (!page.more || last === undefined) return
+        key = Buffer.concat([last.key, Buffer.from([0])])
+      }
+    },
+    get: async (key, revision) => rangeAnswer.parse(await kv.range({ key, revision })).kvs[0],
+    watch: (range, from) => watch(channel, { ...range, start_revision: from }, signal),
+    async write(writes) {
+      const shown = { keys: writes.length, first: writes[0]?.key }
+      const sending = typedClients((method, request) => change(method, request, shown)).kv
+      const { responses } = txnAnswer.parse(await sending.txn({ success: writes.map(operationOf) }))
+      return responses.map((one) => one.response_txn?.succeeded ?? true)
+    },
+    async leaseSeconds(ID) {
+      const { grantedTTL } = z
+        .object({ grantedTTL: count })
+        .parse(await read('LeaseTimeToLive', { ID }, 2000))
+      return grantedTTL > 0 ? grantedTTL : undefined
+    },
+    async leases() {
+      const { leases } = z
+        .object({ leases: z.array(z.object({ ID: z.string() })) })
+        .parse(await read('LeaseLeases', {}))
+      return leases.map(({ ID }) => ID)
+    },
+    async renewLease(ID, TTL) {
+      await change('LeaseRevoke', { ID }, { ID }).catch((error: unknown) => {
+        if (!(error instanceof EtcdError) || !error.words.includes('lease not found')) throw error
+      })
+      await change('LeaseGrant', { ID, TTL }, { ID, TTL })
+    },
+  }
+}
+
+function operationOf({ key, value, lease, ifAt }: KeyWrite): IRequestOp {
+  const plain: IRequestOp =
+    value === undefined
+      ? { request_delete_range: { key } }
+      : { request_put: { key, value, lease: lease ?? noLease } }
+  if (ifAt === undefined) return plain
+  const compare = [{ key, target: CompareTarget.Mod, result: CompareResult.Equal, mod_revision: ifAt }]
+  return { request_txn: { compare, success: [plain] } }
+}
+
+/**
+ * etcd goes on sending after the client has closed its side (`recvLoop` in server/etcdserver/api/v3rpc/watch.go). Without
+ * `fragment`, a watcher that is behind gets up to 1,000 revisions in one message of any size.
+ */
+async function* watch(
+  channel: Channel,
+  asked: object,
+  signal: AbortSignal,
+): AsyncGenerator<WatchedRevision[]> {
+  const request = { create_request: { ...asked, fragment: true } }
+  let revisions: { revision: number; events: WatchedRevision['events'][number][] }[] = []
+  for await (const raw of channel.stream('Watch', request, { timeoutMs: 3_600_000, signal })) {
+    const answer = watchAnswer.parse(raw)
+    if (answer.compact_revision > 0) throw new HistoryCompacted(answer.compact_revision)
+    if (answer.canceled) throw new ActionError(`etcd has ended the watch: ${answer.cancel_reason}.`)
+    for (const { type, kv } of answer.events) {
+      if (revisions.at(-1)?.revision !== kv.modRevision)
+        revisions.push({ revision: kv.modRevision, events: [] })
+      revisions.at(-1)?.events.push({ ...kv, isDelete: type === 1 })
+    }
+    if (answer.fragment || revisions.length === 0) continue
+    yield revisions
+    revisions = []
+  }
+  throw new ActionError('etcd has closed the watch.')
+}
+
+/** Splits writes into transactions that etcd takes by default: 128 operations, nested ones too, and 1.5 MiB. */
+export async function* inTransactions<Write extends KeyWrite>(
+  writes: Iterable<Write> | AsyncIterable<Write>,
+): AsyncGenerator<readonly Write[]> {
+  let [batch, size]: [Write[], number] = [[], 0]
+  for await (const write of writes) {
+    const own = 2 * write.key.length + (write.value?.length ?? 0)
+    if (batch.length === 100 || (batch.length > 0 && size + own > 2 ** 20)) {
+      yield batch
+      ;[batch, size] = [[], 0]
+    }
+    batch.push(write)
+    size += own
+  }
+  if (batch.length > 0) yield batch
+}

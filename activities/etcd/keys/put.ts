@@ -1,0 +1,119 @@
+import { z } from 'zod'
+import { no, yes } from '../../common/answer.ts'
+import { RefusedError } from '../../common/failure.ts'
+import { collect, inOrder } from '../../common/in-order.ts'
+import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { measureSize } from '../../host/inspect/room.ts'
+import { inTransactions, type Keyspace, type KeyWrite, type StoredKey } from '../client/keyspace.ts'
+import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { keyNames, readStaged, stagedDirectory, type StagedKeys } from './staged.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  host: z.string().describe('The host that has the file of keys.stage'),
+  path: z.string().describe('That file'),
+})
+
+type Staged = z.output<typeof input>
+
+const keysStaged: Precondition<Staged> = {
+  name: 'keys-staged',
+  requires: 'The file of keys.stage is on the host, and is for this cluster with its present ID.',
+  inputs: ['cluster', 'host', 'path'],
+  establishedBy: ['keys.stage'],
+  onAnyHost: true,
+  check: async ({ host, path }, context) =>
+    (await measureSize(context.host(host), path)) === undefined
+      ? no(`There is no file ${path} on ${host}. A later restore of keys removes it after 7 days.`)
+      : yes,
+}
+
+const shared = {
+  effect: 'change',
+  subject: ['cluster'],
+  input,
+  example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/keys/run.json' },
+  timeoutMs: 60 * 60_000,
+  preconditions: [keysStaged],
+  output: z.strictObject({
+    done: z.int().describe('Number of keys that are as wanted'),
+    passed: z
+      .int()
+      .describe('Number of keys that a client has written meanwhile, and that were left as they are'),
+    passedNames: z.array(z.string()).describe('The first 20 of those'),
+  }),
+} as const
+
+export const keysPut = defineAction({
+  name: 'keys.put',
+  title: 'put the keys back',
+  doc: 'Writes the keys of keys.stage into the running cluster, up to 100 in a transaction. Each is written only if no client has written it since keys.stage. The record gets no value.',
+  ...shared,
+  run: (asked, context) =>
+    writeStagedKeys(context, asked, ({ key, value, present }, now) =>
+      now?.value.equals(value) ? 'done' : { key, value, ifAt: present?.revision ?? 0 },
+    ),
+})
+
+export const keysUndo = defineAction({
+  name: 'keys.undo',
+  title: 'take the restored keys away again',
+  doc: 'Undoes keys.put: deletes the keys that did not exist, and gives the others the value that they had. Leaves a key that does not have the restored value.',
+  ...shared,
+  run: (asked, context) =>
+    writeStagedKeys(context, asked, ({ key, value, present }, now) => {
+      if (present ? now?.value.equals(present.value) : now === undefined) return 'done'
+      return now?.value.equals(value) ? { key, value: present?.value, ifAt: now.modRevision } : 'passed'
+    }),
+})
+
+type Deciding = (
+  staged: StagedKeys['keys'][number],
+  now: StoredKey | undefined,
+) => KeyWrite | 'done' | 'passed'
+
+async function writeStagedKeys(context: ActionContext, asked: Staged, decide: Deciding) {
+  const { keys, clusterId } = await readStaged(context, asked)
+  const live: Keyspace = (await servingEndpoint(context, asked.cluster)).keyspace(context.signal)
+  if ((await live.now()).clusterId !== clusterId)
+    throw new RefusedError(
+      `${asked.cluster} has had another cluster ID when these keys were compared with it.`,
+      {
+        precondition: keysStaged.name,
+      },
+    )
+  const decisions = await collect(inOrder(keys, 16, async (one) => decide(one, await live.get(one.key, 0))))
+  const passed: { readonly key: Buffer }[] = keys.filter((_, at) => decisions[at] === 'passed')
+  const writes = decisions.filter((one) => typeof one !== 'string')
+  let done = 0
+  for await (const batch of inTransactions(writes)) {
+    const held = await live.write(batch)
+    passed.push(...batch.filter((_, at) => !held[at]))
+    context.progress({ text: 'writing', done: (done += batch.length), total: writes.length, unit: 'entries' })
+  }
+  return { done: keys.length - passed.length, passed: passed.length, passedNames: keyNames(passed) }
+}
+
+export const keysDiscard = defineAction({
+  name: 'keys.discard',
+  title: 'remove the file with the keys',
+  doc: 'Removes the files that keys.stage has written on a host in this run.',
+  effect: 'change',
+  subject: ['host'],
+  input: z.strictObject({ host: z.string().describe('The host') }),
+  output: z.strictObject({ removed: z.boolean().describe('Always true') }),
+  example: { host: 'host-4' },
+  run: async ({ host }, context) => {
+    const argv = [
+      'sh',
+      '-c',
+      'rm -f -- "$1/$2".*.json',
+      'keys',
+      stagedDirectory(context, host),
+      context.run.key,
+    ]
+    await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
+    return { removed: true }
+  },
+})

@@ -1,0 +1,63 @@
+import { z } from 'zod'
+import { InputError } from '../../common/failure.ts'
+import { objectIn } from '../../kubernetes/objects.ts'
+import { type KeyRange, rangeOf } from '../client/keyspace.ts'
+
+export const selectionInputs = {
+  key: z.string().max(4096).default('').describe('One key'),
+  prefix: z.string().max(4096).default('').describe('All keys that begin with this'),
+  namespace: z
+    .string()
+    .regex(/^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/)
+    .default('')
+    .describe('A namespace of Kubernetes, with its objects'),
+}
+
+/** The keys that a person asks for. */
+export interface KeySelection {
+  /** For a sentence. */
+  readonly text: string
+  /** All selected keys lie in it. */
+  readonly range: KeyRange
+  has(key: Buffer): boolean
+  /** The key of the namespace itself. */
+  readonly namespaceKey?: Buffer
+}
+
+/** The default of the API server's `--etcd-prefix`. */
+const registry = '/registry/'
+
+/** Throws `InputError`. */
+export function selectionOf(asked: Readonly<Record<keyof typeof selectionInputs, string>>): KeySelection {
+  const { key, prefix, namespace } = asked
+  if ([key, prefix, namespace].filter(Boolean).length !== 1)
+    throw new InputError('Name exactly one of key, prefix and namespace.')
+  const bytes = Buffer.from(key || prefix || `${registry}namespaces/${namespace}`)
+  if (key !== '')
+    return { text: `the key ${JSON.stringify(key)}`, range: { key: bytes }, has: (one) => one.equals(bytes) }
+  if (prefix !== '')
+    return {
+      text: `the prefix ${JSON.stringify(prefix)}`,
+      range: rangeOf(bytes),
+      has: (one) => one.subarray(0, bytes.length).equals(bytes),
+    }
+  return {
+    text: `the namespace ${namespace}`,
+    range: rangeOf(Buffer.from(registry)),
+    namespaceKey: bytes,
+    has(one) {
+      const name = one.toString()
+      return (
+        one.equals(bytes) ||
+        (name.startsWith(registry) && objectIn(name)?.name.startsWith(`${namespace}/`) === true)
+      )
+    },
+  }
+}
+
+/**
+ * The deletion of a namespace first sets its phase. The value is protobuf or JSON, and has the phase as text in both.
+ * Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
+ */
+export const isTerminating = (namespace: Buffer): boolean =>
+  namespace.includes('\n\vTerminating') || namespace.includes('"phase":"Terminating"')

@@ -1,0 +1,186 @@
+import { z } from 'zod'
+import { bytesText } from '../../../dsl/util/duration.ts'
+import { ActionError } from '../../common/failure.ts'
+import { inOrder } from '../../common/in-order.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { loginReadable } from '../backup/etcdctl-access.ts'
+import { revisionOf } from '../changes/chain.ts'
+import { noPoint, restorePoint } from '../changes/point.ts'
+import { type Keyspace, noLease } from '../client/keyspace.ts'
+import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { changesOf } from '../restore/changes-apply.ts'
+import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
+import { isTerminating, type KeySelection, selectionInputs, selectionOf } from './selection.ts'
+import { keyNames, mostKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  host: z.string().describe('The host that keeps the file'),
+  ...selectionInputs,
+  point: restorePoint.describe('The former state, from keys.locate'),
+  snapshot: z
+    .string()
+    .default('')
+    .describe('Path of its snapshot on that host; "" for the cluster\'s own history'),
+  overwrite: z.boolean().default(false).describe('Also take the keys that exist with another value'),
+})
+
+const group = (what: string) =>
+  z
+    .strictObject({
+      count: z.int().describe('Their number'),
+      names: z.array(z.string()).describe('The first 20'),
+    })
+    .describe(what)
+
+const keptDays = 7
+
+export const keysStage = defineAction({
+  name: 'keys.stage',
+  title: 'read the former keys',
+  doc: `Reads keys as they were, compares them with the present ones, and writes those that would come back to a file in the work directory of a host. For a backup it starts a throw-away etcd there. Leaves out keys with a lease. Takes at most ${mostKeys} keys with ${bytesText(mostKeyBytes)}. Removes such files that are older than ${keptDays} days. Does not change the cluster.`,
+  effect: 'change',
+  subject: ['cluster'],
+  input,
+  output: z.strictObject({
+    path: z.string().describe('The file; "" if no key would come back'),
+    missing: group('Keys that do not exist, and would come back'),
+    overwritten: group('Keys that have another value, and would get the former one'),
+    kept: group('Keys that have another value, and keep it'),
+    leased: group('Keys that had or have a lease, and are left out'),
+    same: z.int().describe('Number of keys that are as they were'),
+  }),
+  example: { cluster: 'demo', host: 'host-4', prefix: 'config/', point: { ...noPoint, revision: 1200 } },
+  timeoutMs: scratchLimitMs,
+  preconditions: [loginReadable],
+  run: async (asked, context) => {
+    const selection = selectionOf(asked)
+    const live = (await servingEndpoint(context, asked.cluster)).keyspace(context.signal)
+    const former = await readFormer(context, asked, selection, live)
+    const { revision, clusterId } = await live.now()
+    await refuseTerminating(selection, former, live)
+    const groups: Record<'missing' | 'overwritten' | 'kept' | 'leased' | 'same', StagedKeys['keys']> = {
+      missing: [],
+      overwritten: [],
+      kept: [],
+      leased: [],
+      same: [],
+    }
+    const look = async (one: FormerKey) => ({ ...one, now: await live.get(one.key, revision) })
+    for await (const { key, value, now } of inOrder(former.all(), 16, look)) {
+      if (value === undefined || (now && now.lease !== noLease)) groups.leased.push({ key, value: key })
+      else if (now === undefined) groups.missing.push({ key, value })
+      else if (now.value.equals(value)) groups.same.push({ key, value })
+      else if (!asked.overwrite) groups.kept.push({ key, value })
+      else
+        groups.overwritten.push({
+          key,
+          value,
+          present: { value: former.count(now.value), revision: now.modRevision },
+        })
+    }
+    const isFirst = ({ key }: { key: Buffer }) => Number(selection.namespaceKey?.equals(key) === true)
+    const keys = [...groups.missing, ...groups.overwritten].toSorted((a, b) => isFirst(b) - isFirst(a))
+    const argv = ['sh', '-c', forgetOld, 'keys', stagedDirectory(context, asked.host), String(keptDays - 1)]
+    await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
+    const content = { quorate: 'keys/1', cluster: asked.cluster, clusterId, keys } as const
+    const shown = (some: StagedKeys['keys']) => ({ count: some.length, names: keyNames(some) })
+    return {
+      path: keys.length === 0 ? '' : await writeStaged(context, asked.host, content),
+      missing: shown(groups.missing),
+      overwritten: shown(groups.overwritten),
+      kept: shown(groups.kept),
+      leased: shown(groups.leased),
+      same: groups.same.length,
+    }
+  },
+})
+
+const forgetOld = `[ ! -d "$1" ] || find "$1" -name '*.json' -mtime "+$2" -exec rm -f {} +`
+
+interface FormerKey {
+  readonly key: Buffer
+  /** Missing for a key with a lease. */
+  readonly value: Buffer | undefined
+}
+
+/** The selected keys, within the limits. */
+class FormerKeys {
+  readonly #keys = new Map<string, FormerKey>()
+  #bytes = 0
+
+  get(key: Buffer): FormerKey | undefined {
+    return this.#keys.get(key.toString('latin1'))
+  }
+
+  set(key: Buffer, value: Buffer | undefined): void {
+    this.delete(key)
+    // The buffers of an answer are parts of its whole message.
+    this.#keys.set(key.toString('latin1'), { key: this.count(key), value: value && this.count(value) })
+  }
+
+  delete(key: Buffer): void {
+    const known = this.get(key)
+    this.#bytes -= (known?.key.length ?? 0) + (known?.value?.length ?? 0)
+    this.#keys.delete(key.toString('latin1'))
+  }
+
+  /** Counts bytes against the limit, and returns a copy. */
+  count(bytes: Buffer): Buffer {
+    this.#bytes += bytes.length
+    if (this.#bytes <= mostKeyBytes && this.#keys.size < mostKeys + 1) return Buffer.from(bytes)
+    throw new ActionError(
+      `These are more than ${mostKeys} keys or ${bytesText(mostKeyBytes)}. Name a longer prefix, or use etcd-restore-to-time.`,
+    )
+  }
+
+  all(): readonly FormerKey[] {
+    return [...this.#keys.values()].toSorted((a, b) => a.key.compare(b.key))
+  }
+}
+
+async function readFormer(
+  context: ActionContext,
+  { cluster: name, host, point, snapshot }: z.output<typeof input>,
+  selection: KeySelection,
+  live: Keyspace,
+): Promise<FormerKeys> {
+  if (snapshot === '') return readAt(live, selection, point.revision)
+  const cluster = clusterNamed(context.inventory, name)
+  const former = await withScratchEtcd(context, { cluster, host, path: snapshot }, ({ endpoint }) =>
+    readAt(endpoint.keyspace(context.signal), selection, revisionOf({ revision: point.snapshotRevision })),
+  )
+  for await (const { revisions } of changesOf(context, cluster, point))
+    for (const [name64, value, lease] of revisions.flatMap(({ events }) => events)) {
+      const key = Buffer.from(name64, 'base64')
+      if (value === undefined) former.delete(key)
+      else if (selection.has(key))
+        former.set(key, lease === noLease ? Buffer.from(value, 'base64') : undefined)
+    }
+  return former
+}
+
+async function readAt(keyspace: Keyspace, selection: KeySelection, revision: number): Promise<FormerKeys> {
+  const former = new FormerKeys()
+  const plain: Buffer[] = []
+  for await (const { key, lease } of keyspace.list(selection.range, revision)) {
+    if (!selection.has(key)) continue
+    former.set(key, undefined)
+    if (lease === noLease) plain.push(key)
+  }
+  for await (const found of inOrder(plain, 16, (key) => keyspace.get(key, revision)))
+    if (found) former.set(found.key, found.value)
+  return former
+}
+
+/** Kubernetes would delete the objects again. */
+async function refuseTerminating({ namespaceKey, text }: KeySelection, former: FormerKeys, live: Keyspace) {
+  if (namespaceKey === undefined) return
+  const [then, now] = [former.get(namespaceKey)?.value, (await live.get(namespaceKey, 0))?.value]
+  if (now && isTerminating(now))
+    throw new ActionError(`Kubernetes is still deleting ${text}. Wait until it is gone.`)
+  if (then && isTerminating(then))
+    throw new ActionError(`Kubernetes was already deleting ${text} then. Name an earlier time.`)
+}

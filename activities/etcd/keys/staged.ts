@@ -1,0 +1,69 @@
+import { z } from 'zod'
+import { jsonIn } from '../../common/as-json.ts'
+import { RefusedError } from '../../common/failure.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { hostFiles, readWhole } from '../backup/files.ts'
+
+/** The keys of one restore lie in a file on a host, which only root can read. So no value passes through Temporal. */
+
+const base64 = z.codec(z.string(), z.instanceof(Buffer), {
+  decode: (text) => Buffer.from(text, 'base64'),
+  encode: (bytes) => bytes.toString('base64'),
+})
+
+const staged = z.object({
+  quorate: z.literal('keys/1'),
+  cluster: z.string(),
+  clusterId: z.string(),
+  keys: z.array(
+    z.object({
+      key: base64,
+      value: base64,
+      /** What the key had when the person was asked. Missing if it did not exist. */
+      present: z.object({ value: base64, revision: z.int() }).optional(),
+    }),
+  ),
+})
+
+export type StagedKeys = z.output<typeof staged>
+
+export const mostKeys = 100_000
+export const mostKeyBytes = 128 * 2 ** 20
+
+export const stagedDirectory = (context: ActionContext, host: string): string =>
+  `${context.host(host).workDir}/keys`
+
+/** Returns the path. */
+export async function writeStaged(
+  context: ActionContext,
+  host: string,
+  content: StagedKeys,
+): Promise<string> {
+  const path = `${stagedDirectory(context, host)}/${plainName(`${context.run.key}.${context.step}`)}.json`
+  await hostFiles(context.host(host), context.signal).put(
+    path,
+    Buffer.from(JSON.stringify(staged.encode(content))),
+  )
+  return path
+}
+
+export async function readStaged(
+  context: ActionContext,
+  { cluster, host, path }: Readonly<Record<'cluster' | 'host' | 'path', string>>,
+): Promise<StagedKeys> {
+  const text = await readWhole(hostFiles(context.host(host), context.signal), path, 2 * mostKeyBytes)
+  const { data } = staged.safeParse(jsonIn(text.toString()))
+  if (data?.cluster === cluster) return data
+  throw new RefusedError(`${path} on ${host} does not have the restored keys of ${cluster}.`, {
+    precondition: 'keys-staged',
+  })
+}
+
+const mostNamed = 20
+
+/** Names the first keys, as text. */
+export function keyNames(keys: readonly { readonly key: Buffer }[]): string[] {
+  const names = keys.slice(0, mostNamed).map(({ key }) => JSON.stringify(key.toString('utf8', 0, 200)))
+  return keys.length > mostNamed ? [...names, `${keys.length - mostNamed} more`] : names
+}

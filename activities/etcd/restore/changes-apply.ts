@@ -1,0 +1,217 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { loginReadable } from '../backup/etcdctl-access.ts'
+import { filesAt, hostFiles } from '../backup/files.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import { readManifest } from '../backup/store.ts'
+import { changesUpTo, revisionOf } from '../changes/chain.ts'
+import type { PieceContent } from '../changes/piece.ts'
+import { type RestorePoint, restorePoint } from '../changes/point.ts'
+import type { EtcdEndpoint } from '../client/cluster.ts'
+import { EtcdError } from '../client/errors.ts'
+import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { programsInstalled, roomForScratch } from './preconditions.ts'
+import { replay, type Replayed } from './replay.ts'
+import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
+import { receivedIn } from './snapshot-distribute.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster whose backup it is'),
+  host: z.string().describe('The host to work on'),
+  path: z.string().describe("Path of the run's copy of the snapshot there, which is removed afterwards"),
+  point: restorePoint.describe('The state to reach, from backup.point'),
+  sample: z
+    .int()
+    .min(0)
+    .max(500)
+    .default(0)
+    .describe(
+      'Number of the last changed keys to compare with the running cluster, beside the number of keys',
+    ),
+})
+
+type Applying = z.output<typeof input>
+
+export const changesApply = defineAction({
+  name: 'changes.apply',
+  title: 'add the changes to the snapshot',
+  doc: 'Makes a snapshot of a later state: starts a throw-away etcd with the snapshot, on loopback, writes the changes of the continuous backup into it, and saves it. Keys, values and leases are as they were. Keys that were written after the snapshot, or have a lease, get other revisions and versions. Does not change the cluster.',
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input,
+  output: z.strictObject({
+    path: z
+      .string()
+      .describe('Path of the new snapshot on that host. Its manifest tells the revision that it stands for'),
+    keys: z.int().describe('Number of its keys'),
+    problems: z.array(z.string()).describe('Differences from the running cluster, one sentence each'),
+    notCompared: z.array(z.string()).describe('Why it could not be compared, one sentence each'),
+  }),
+  example: {
+    cluster: 'demo',
+    host: 'host-4',
+    path: '/var/lib/quorate/restore/demo.db',
+    point: {
+      host: '@offsite',
+      path: 'demo.db',
+      clusterId: 'c1a5',
+      takenAt: '2027-03-01T00:00:00.000Z',
+      snapshotRevision: 1200,
+      changesHost: '@offsite',
+      changesPath: 'demo.changes/1803859100000-c1a5-1100',
+      revision: 5400,
+      wholeUntil: '2027-03-01T02:00:30.000Z',
+      text: '',
+      problems: [],
+    },
+  },
+  complete: (given) => ({ problems: [], notCompared: [], ...given }),
+  timeoutMs: scratchLimitMs,
+  preconditions: [loginReadable, programsInstalled, roomForScratch],
+  probe: async (asked, context) => {
+    const files = hostFiles(context.host(asked.host), context.signal)
+    const path = resultOf(asked, context)
+    const made =
+      (await files.size(`${path}.json`)) === undefined ? undefined : await readManifest(files, `${path}.json`)
+    const notCompared = asked.sample > 0 ? ['An earlier try has applied the changes.'] : []
+    return made && { path, keys: made.keys, problems: [], notCompared }
+  },
+  run: async (asked, context) => {
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const made = (await apply(context, cluster, asked, 0)) ?? (await apply(context, cluster, asked, 3600))
+    if (made === undefined) throw new ActionError('Leases ended while the changes were applied. Retry.')
+    const [host, path] = [context.host(asked.host), resultOf(asked, context)]
+    const { manifest, ...compared } = made
+    await hostFiles(host, context.signal).put(`${path}.json`, Buffer.from(JSON.stringify(manifest)))
+    if (asked.path.startsWith(`${receivedIn(host, context)}/`))
+      await host.job(jobKey(context), { argv: ['rm', '-f', '--', asked.path] }, { signal: context.signal })
+    return { path, keys: manifest.keys, ...compared }
+  },
+})
+
+const fileOf = ({ cluster, point }: Applying): string =>
+  `${plainName(cluster)}-r${point.revision}-with-changes.db`
+
+const resultOf = (asked: Applying, context: ActionContext): string =>
+  `${receivedIn(context.host(asked.host), context)}/${fileOf(asked)}`
+
+/** Yields the changes between the snapshot of a state and that state. */
+export async function* changesOf(
+  context: ActionContext,
+  cluster: Cluster,
+  point: RestorePoint,
+): AsyncGenerator<PieceContent> {
+  if (point.changesPath === '') return
+  const files = filesAt(context, cluster.name, point.changesHost)
+  const after = revisionOf({ revision: point.snapshotRevision })
+  yield* changesUpTo({ cluster, files, directory: point.changesPath, after }, point.revision)
+}
+
+const everyKey = Buffer.alloc(0)
+
+/** Returns undefined if a lease has ended before the data was saved. */
+async function apply(context: ActionContext, cluster: Cluster, asked: Applying, leastSeconds: number) {
+  const { host, path, point } = asked
+  const { signal } = context
+  return withScratchEtcd(
+    context,
+    { cluster, host, path, result: resultOf(asked, context) },
+    async (scratch) => {
+      const { endpoint } = scratch
+      // A snapshot brings its alarms with it.
+      for (const alarm of await endpoint.alarms({ signal })) await endpoint.disarm(alarm, { signal })
+      const from = revisionOf({ revision: point.snapshotRevision })
+      const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: 60_000 })
+      const onProgress = (revision: number) =>
+        context.progress({
+          text: 'applying',
+          done: revision - from,
+          total: point.revision - from,
+          unit: 'entries',
+        })
+      const replaying = {
+        keyspace: endpoint.keyspace(signal),
+        from,
+        changes: changesOf(context, cluster, point),
+      }
+      const replayed = await replay(
+        { ...replaying, leastSeconds, onProgress },
+        async () => (await count()).keys,
+      ).catch((error: unknown) => {
+        if (!(error instanceof EtcdError) || !error.words.includes('lease not found')) throw error
+      })
+      const ready = await count()
+      if (replayed?.keys !== ready.keys) return undefined
+      const compared = await compareWithCluster(context, asked, replayed, {
+        endpoint,
+        revision: ready.revision,
+      })
+      const { version } = await endpoint.status({ signal })
+      const { revision, totalKey: _counted, ...file } = await scratch.save()
+      if (revision > ready.revision) return undefined
+      const manifest: BackupManifest = {
+        quorate: 'backup/1',
+        cluster: cluster.name,
+        clusterId: point.clusterId,
+        member: '',
+        memberId: '',
+        version,
+        ...file,
+        revision: point.revision,
+        keys: ready.keys,
+        kvHash: '',
+        compactRevision: 0,
+        takenAt: point.wholeUntil || point.takenAt,
+        run: context.run.id,
+        sequence: 0,
+        file: fileOf(asked),
+        storedBytes: file.sizeBytes,
+        storedSha256: file.sha256,
+        recipients: [],
+      }
+      return { manifest, ...compared }
+    },
+  )
+}
+
+/** Compares with what the running cluster had at that revision, if it still has it. */
+async function compareWithCluster(
+  context: ActionContext,
+  { cluster, point, sample }: Applying,
+  { keys, lastKeys }: Replayed,
+  scratch: { readonly endpoint: EtcdEndpoint; readonly revision: number },
+): Promise<{ readonly problems: string[]; readonly notCompared: string[] }> {
+  if (sample === 0) return { problems: [], notCompared: [] }
+  const { signal } = context
+  const compared = await attempt(async () => {
+    const live = await servingEndpoint(context, cluster)
+    const [theirs, ours] = [live.keyspace(signal), scratch.endpoint.keyspace(signal)]
+    if ((await theirs.now()).clusterId !== point.clusterId)
+      throw new ActionError('it has another cluster ID.')
+    const had = (await live.count(everyKey, point.revision, { signal })).keys
+    const problems =
+      had === keys ? [] : [`With the changes the backup has ${keys} keys, and the cluster had ${had}.`]
+    for (const key of lastKeys.slice(-sample).map((name) => Buffer.from(name, 'base64'))) {
+      const [one, other] = await Promise.all([
+        theirs.get(key, point.revision),
+        ours.get(key, scratch.revision),
+      ])
+      if (one && other ? !one.value.equals(other.value) : one !== other)
+        problems.push(
+          `With the changes, the key ${JSON.stringify(key.toString())} is not what the cluster had.`,
+        )
+    }
+    return problems
+  })
+  return 'why' in compared
+    ? {
+        problems: [],
+        notCompared: [`The changes were not compared with the running cluster: ${compared.why}`],
+      }
+    : { problems: compared.value, notCompared: [] }
+}

@@ -1,0 +1,112 @@
+import { collect, inOrder } from '../../common/in-order.ts'
+import type { PieceContent } from '../changes/piece.ts'
+import { allKeys, inTransactions, type Keyspace, type KeyWrite, noLease } from '../client/keyspace.ts'
+
+/**
+ * Brings a throw-away etcd from the revision of its snapshot to a later one. A lease that expires meanwhile would delete
+ * keys that existed then. So no key has a lease until the last step, and the caller checks that none has ended since.
+ */
+
+export interface Replaying {
+  readonly keyspace: Keyspace
+  /** The revision of the snapshot. */
+  readonly from: number
+  readonly changes: AsyncIterable<PieceContent>
+  /** No lease gets a shorter lifetime. */
+  readonly leastSeconds: number
+  readonly onProgress: (revision: number) => void
+}
+
+export interface Replayed {
+  /** The number of keys that the data must have. */
+  readonly keys: number
+  /** Some of the keys that were written last, in base64. */
+  readonly lastKeys: readonly string[]
+}
+
+/** For a lease whose lifetime is not in the backup. A lock that is held too long loses no data. */
+const unknownLeaseSeconds = 3600
+/** The changes to a key are folded to the last one, within batches of this size. */
+const batchBytes = 32 * 2 ** 20
+
+export async function replay(replaying: Replaying, count: () => Promise<number>): Promise<Replayed> {
+  const { keyspace, from, changes, leastSeconds, onProgress } = replaying
+  const seconds = new Map<string, number>()
+  await collect(
+    inOrder(await keyspace.leases(), 16, async (id) => {
+      seconds.set(id, (await keyspace.leaseSeconds(id)) ?? 0)
+    }),
+  )
+  /** The lease of each key that has one. */
+  const leased = new Map<string, string>()
+  for await (const { key, lease } of keyspace.list(allKeys, from))
+    if (lease !== noLease) leased.set(key.toString('base64'), lease)
+  await rewrite(keyspace, [...leased.keys()], { revision: from, lease: () => noLease })
+  let [batch, bytes, lastKeys]: [Map<string, string | undefined>, number, string[]] = [new Map(), 0, []]
+  const flush = async (): Promise<void> => {
+    await writeAll(
+      keyspace,
+      Array.from(batch, ([key, value]) => writeOf(key, value)),
+    )
+    lastKeys = [...lastKeys, ...batch.keys()].slice(-500)
+    ;[batch, bytes] = [new Map(), 0]
+  }
+  for await (const { revisions, leases } of changes) {
+    for (const [id, granted] of Object.entries(leases)) seconds.set(id, granted)
+    for (const [key, value, lease = noLease] of revisions.flatMap(({ events }) => events)) {
+      batch.delete(key)
+      batch.set(key, value)
+      bytes += key.length + (value?.length ?? 0) + 100
+      if (lease === noLease) leased.delete(key)
+      else leased.set(key, lease)
+    }
+    if (bytes > batchBytes) await flush()
+    onProgress(revisions.at(-1)?.revision ?? from)
+  }
+  await flush()
+  const keys = await count()
+  await attachLeases(keyspace, leased, (id) => Math.max(leastSeconds, seconds.get(id) || unknownLeaseSeconds))
+  return { keys, lastKeys }
+}
+
+const writeOf = (key: string, value: string | undefined): KeyWrite => ({
+  key: Buffer.from(key, 'base64'),
+  value: value === undefined ? undefined : Buffer.from(value, 'base64'),
+})
+
+async function writeAll(
+  keyspace: Keyspace,
+  writes: Iterable<KeyWrite> | AsyncIterable<KeyWrite>,
+): Promise<void> {
+  for await (const batch of inTransactions(writes)) await keyspace.write(batch)
+}
+
+/** Writes keys again with the values that they had at a revision. */
+async function rewrite(
+  keyspace: Keyspace,
+  keys: readonly string[],
+  { revision, lease }: { readonly revision: number; readonly lease: (key: string) => string },
+): Promise<void> {
+  const read = async (name: string): Promise<KeyWrite> => {
+    const key = Buffer.from(name, 'base64')
+    return { key, value: (await keyspace.get(key, revision))?.value, lease: lease(name) }
+  }
+  await writeAll(keyspace, inOrder(keys, 16, read))
+}
+
+/** The shortest leases come last. */
+async function attachLeases(
+  keyspace: Keyspace,
+  leased: ReadonlyMap<string, string>,
+  secondsOf: (lease: string) => number,
+): Promise<void> {
+  const { revision } = await keyspace.now()
+  const isLong = (id: string): boolean => secondsOf(id) >= 600
+  for (const long of [true, false]) {
+    const entries = [...leased].filter(([, id]) => isLong(id) === long)
+    const ids = new Set(entries.map(([, id]) => id))
+    await collect(inOrder(ids, 16, (id) => keyspace.renewLease(id, secondsOf(id))))
+    const keys = entries.map(([key]) => key)
+    await rewrite(keyspace, keys, { revision, lease: (key) => leased.get(key) ?? noLease })
+  }
+}

@@ -1,0 +1,118 @@
+import { randomBytes } from 'node:crypto'
+import { PassThrough } from 'node:stream'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { ActionError } from '../../common/failure.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { connectFrom, pipeTo } from '../../host/ssh/streams.ts'
+import { readLogin } from '../backup/etcdctl-access.ts'
+import { hostFiles, readWhole } from '../backup/files.ts'
+import { type SnapshotFacts, snapshotFacts } from '../backup/snapshot-script.ts'
+import { type Channel, openChannel } from '../client/channel.ts'
+import type { EtcdEndpoint } from '../client/cluster.ts'
+import { etcdEndpoint } from '../client/endpoint.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { tokenKeeper, withToken } from '../client/token.ts'
+import type { MemberDialer } from '../client/way.ts'
+import { receivedIn } from './snapshot-distribute.ts'
+
+/** A throw-away etcd with the data of a snapshot. Changes to it are not recorded, because it is no member. */
+export interface ScratchEtcd {
+  readonly endpoint: EtcdEndpoint
+  /** Writes a snapshot of its data to `result`, and ends it. */
+  save(): Promise<SnapshotFacts>
+}
+
+export interface ScratchRequest {
+  readonly cluster: Cluster
+  readonly host: string
+  /** A plain snapshot on that host. */
+  readonly path: string
+  readonly result?: string
+}
+
+export const scratchLimitMs = 4 * 60 * 60_000
+
+/** Starts etcd on loopback of a host, and reaches it through SSH. It ends with the call, the connection or the worker. */
+export async function withScratchEtcd<Result>(
+  context: ActionContext,
+  { cluster, host: name, path, result = '' }: ScratchRequest,
+  use: (scratch: ScratchEtcd) => Promise<Result>,
+): Promise<Result> {
+  const [host, { binDir }] = [context.host(name), layoutOn(cluster, name)]
+  // The etcd of an earlier try may still be cleaning up.
+  const work = `${receivedIn(host, context)}.scratch/${randomBytes(6).toString('hex')}`
+  // The snapshot of the result has to name a member of the cluster.
+  const [member = ''] = Object.keys(cluster.members)
+  const words = [binDir, `${work}.pid`, String(scratchLimitMs / 1000), path, work, member, result]
+  const input = new PassThrough()
+  input.write(`${await readLogin(cluster)}\n`)
+  let [printed, onReady] = ['', (_line: readonly string[]): void => undefined]
+  const ready = new Promise<readonly string[]>((resolve) => (onReady = resolve))
+  const onStdout = (chunk: Buffer): void => {
+    const line = /^ready (\S+) (.*)\n/m.exec((printed += chunk.toString()))
+    if (line) onReady(line.slice(1))
+  }
+  const argv = ['sh', '-c', script, 'scratch', ...words]
+  const ended = pipeTo(
+    host,
+    'orders for a throw-away etcd',
+    argv,
+    () => input,
+    context.signal,
+    onStdout,
+  ).then(({ code, stderr }) => {
+    if (code !== 0)
+      throw new ActionError(`A throw-away etcd on ${name} failed: ${redactedEnd(stderr.trim(), 600)}`)
+    return []
+  })
+  let channel: Channel | undefined
+  try {
+    const [url = '', keys = ''] = await Promise.race([ready, ended])
+    channel = await channelTo(context, cluster, host, { url, keys })
+    return await use({
+      endpoint: etcdEndpoint({ host: name, url, channel, clusterVersion: async () => undefined }),
+      async save() {
+        input.end('save\n')
+        await ended
+        return snapshotFacts(printed.split('\n'), name)
+      },
+    })
+  } finally {
+    channel?.close()
+    input.end()
+    await ended.catch(() => undefined)
+  }
+}
+
+/** With `keys`, etcd and its client share one certificate, whose only name is `root`. */
+async function channelTo(
+  { signal }: ActionContext,
+  { name, auth }: Cluster,
+  host: RemoteHost,
+  { url, keys }: Readonly<Record<'url' | 'keys', string>>,
+): Promise<Channel> {
+  const port = Number(new URL(url).port)
+  const connect: MemberDialer['connect'] = async () => {
+    const reached = await connectFrom(host, { address: '127.0.0.1', port }, 15_000)
+    return 'why' in reached ? { silence: reached.silence, fromHost: reached.why } : reached
+  }
+  const target = { host: host.name, way: { connect, connectFromHost: connect, noteAnswer: () => undefined } }
+  if (keys === '') {
+    const channel = openChannel({ ...target, url })
+    return auth
+      ? withToken(
+          channel,
+          tokenKeeper(name, auth, () => []),
+        )
+      : channel
+  }
+  const read = (file: string) => readWhole(hostFiles(host, signal), `${keys}/${file}`, 65_536)
+  const [cert, key] = await Promise.all([read('crt'), read('key')])
+  const material = { ca: cert, cert, key }
+  return openChannel({ ...target, url: `https://root:${port}`, tls: async () => material })
+}
+
+const script = shellScript('etcd/restore/scratch.sh')

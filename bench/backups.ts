@@ -1,0 +1,218 @@
+// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--gigabytes 0.25,8]`.
+// Without --gigabytes it measures the continuous backup: what it costs a client, and what the loss of all hosts loses.
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { setPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import process from 'node:process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { until } from '../activities/common/until.ts'
+import { readBackups } from '../cli/files/read-backups.ts'
+import { onlyServer, startWorkerProcess } from '../cli/worker-process.ts'
+import { openConnection } from '../client/connection.ts'
+import { createEtcdClient, type EtcdClient } from '../lab/etcd-client.ts'
+import { setBackup, startStore } from '../lab/object-store.ts'
+import { startProcessLab } from '../lab/process.ts'
+import { createBinaryFinder } from '../lab/programs/binaries.ts'
+import { provideStore } from '../lab/programs/store-programs.ts'
+import { startTemporal } from '../lab/temporal.ts'
+import { readWholeTimes } from '../worker/continuous-backup.ts'
+import { loadInventory } from '../worker/inventory.ts'
+import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
+import { megabytes, processorMs } from './usage.ts'
+
+const { values: flags } = parseArgs({
+  options: { rounds: { type: 'string', default: '5' }, gigabytes: { type: 'string' } },
+})
+const writesPerSecond = 1000
+const { signal } = new AbortController()
+
+const waitFor = (what: string, holds: () => Promise<boolean>) =>
+  until(async () => (await holds().catch(() => false)) || undefined, {
+    timeoutMs: 300_000,
+    signal,
+    overdue: () => new Error(`Waited in vain for ${what}.`),
+  })
+
+interface Written {
+  readonly revision: number
+  readonly atMs: number
+  readonly tookMs: number
+}
+
+/** Sends writes at a fixed rate, whether or not earlier ones were answered. */
+async function writeUntil(
+  end: Promise<unknown>,
+  clients: readonly EtcdClient[],
+): Promise<readonly Written[]> {
+  const [written, sent]: [Written[], Promise<void>[]] = [[], []]
+  const put = async (number: number): Promise<void> => {
+    const fromMs = performance.now()
+    const outcome = await clients[number % clients.length]?.put(
+      `bench/${number % 1000}`,
+      'x'.repeat(256),
+      5000,
+    )
+    if (outcome?.kind === 'acknowledged')
+      written.push({ revision: outcome.revision, atMs: Date.now(), tookMs: performance.now() - fromMs })
+  }
+  const startMs = performance.now()
+  const timer = setInterval(() => {
+    while (sent.length < ((performance.now() - startMs) * writesPerSecond) / 1000) sent.push(put(sent.length))
+  }, 2)
+  await end
+  clearInterval(timer)
+  await Promise.all(sent)
+  return written
+}
+
+const quantile = (values: readonly number[], share: number): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? Number.NaN
+
+const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
+const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
+
+async function startAll(members: number) {
+  await provideStore('seaweedfs', console.error)
+  const finder = createBinaryFinder()
+  const lab = await startProcessLab({
+    directory: join(directory, 'lab'),
+    programs: await finder.etcd('3.6'),
+    members,
+    spares: 0,
+    environment: { ETCD_QUOTA_BACKEND_BYTES: String(12 * 2 ** 30) },
+  })
+  closers.push(() => lab.stop())
+  const store = await startStore('seaweedfs', { parent: directory })
+  closers.push(() => store.stop())
+  const binary = (await finder.temporal()).path
+  const temporal = await startTemporal({ binary, logFile: join(directory, 'temporal.log') })
+  closers.push(() => temporal.stop())
+  const state = join(directory, 'worker')
+  const environment = {
+    ...onlyServer(process.env, temporal.address),
+    QUORATE_HOME: directory,
+    QUORATE_STATE: state,
+  }
+  const mark = { lab: `bench-${process.pid}` }
+  const own = { directory: state, address: temporal.address, inventory: lab.inventory, mark, environment }
+  const worker = await startWorkerProcess({ ...own, say: console.error, signal })
+  closers.push(() => worker.stop())
+  const connection = await openConnection({ environment })
+  closers.push(() => connection.close())
+  const connect = () =>
+    lab.hosts.map(({ address, clientPort }) => createEtcdClient(`${address}:${clientPort}`))
+  const clients = connect()
+  closers.push(() => clients.forEach((client) => client.close()))
+  const backup = {
+    places: { offsite: await store.place('backups') },
+    recipients: [await identityToRecipient(await generateX25519Identity())],
+  }
+  const workerPid = Number(readFileSync(join(state, 'worker.pid'), 'utf8'))
+  // They would have machines of their own, so they get only the processor time that members and client leave.
+  for (const pid of [workerPid, store.server.pid, temporal.pid()])
+    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
+  return { lab, temporal: connection.client, clients, backup, workerPid }
+}
+
+async function measureContinuous(rounds: number): Promise<void> {
+  const { lab, temporal, clients, backup, workerPid } = await startAll(3)
+  const membersMs = () =>
+    lab.hosts.reduce(
+      (sum, { layout }) =>
+        sum + processorMs(parseInt(readFileSync(join(layout.root, 'var/run/etcd.pid'), 'utf8'))),
+      0,
+    )
+  const hasEnded = async (id: string) =>
+    (await temporal.workflow.getHandle(id).describe()).status.name !== 'RUNNING'
+  const switchTo = async (continuous: boolean): Promise<void> => {
+    setBackup(lab.inventory, { ...backup, continuous })
+    if (!continuous)
+      return void (await waitFor('the end of the workflow', () => hasEnded(continuousBackupId('demo'))))
+    const nowMs = Date.now()
+    await waitFor(
+      'the backup',
+      async () => ((await readWholeTimes(temporal, 'demo'))['@offsite'] ?? 0) > nowMs,
+    )
+    await waitFor('the snapshot', () => hasEnded('quorate-lock/demo'))
+  }
+  const latency = async (continuous: boolean) => {
+    await switchTo(continuous)
+    await writeUntil(sleep(2000), clients)
+    const before = { members: membersMs(), worker: processorMs(workerPid) }
+    const times = (await writeUntil(sleep(8000), clients)).map(({ tookMs }) => tookMs)
+    const [members, worker] = [membersMs() - before.members, processorMs(workerPid) - before.worker]
+    const [median, tail] = [quantile(times, 0.5), quantile(times, 0.99)]
+    console.log(
+      `${continuous ? 'on ' : 'off'}: ${times.length} writes, median ${median.toFixed(2)} ms, 99 % ${tail.toFixed(1)} ms; processor time: members ${members} ms, worker ${worker} ms`,
+    )
+    return { median, tail, members }
+  }
+  const pairs = []
+  for (let round = 0; round < rounds; round++)
+    pairs.push({ on: await latency(true), off: await latency(false) })
+  for (const figure of ['median', 'tail', 'members'] as const) {
+    const ratios = pairs.map(({ on, off }) => on[figure] / off[figure])
+    console.log(
+      `on / off, ${figure}: ${[0, 0.5, 1].map((at) => quantile(ratios, at).toFixed(2)).join(' ')} (least, middle, most)`,
+    )
+  }
+  const hosts = lab.hosts.map(({ name }) => name)
+  for (let round = 0; round < rounds; round++) {
+    await switchTo(true)
+    const killed = sleep(4000 + (1000 * round) / rounds).then(() => {
+      // The worst case: the worker goes with them, and cannot store what it has received.
+      process.kill(workerPid, 'SIGSTOP')
+      return Promise.all(hosts.map((host) => lab.kill(host)))
+    })
+    const written = await writeUntil(killed, clients)
+    const [listed] = await readBackups(await loadInventory(lab.inventory), ['demo'], false)
+    const { revision = 0, wholeUntil = '' } = listed?.latest ?? {}
+    const lastMs = quantile(
+      written.map(({ atMs }) => atMs),
+      1,
+    )
+    const lost = written.filter((one) => one.revision > revision)
+    const lostMs =
+      lost.length === 0
+        ? 0
+        : lastMs -
+          quantile(
+            lost.map(({ atMs }) => atMs),
+            0,
+          )
+    console.log(
+      `members and worker gone: ${lost.length} of ${written.length} writes lost, of the last ${lostMs} ms; said to be whole up to ${lastMs - Date.parse(wholeUntil)} ms before the last write`,
+    )
+    process.kill(workerPid, 'SIGCONT')
+    await Promise.all(hosts.map((host) => lab.startHost(host)))
+  }
+}
+
+async function measureMemory(sizes: readonly number[]): Promise<void> {
+  const { lab, temporal, clients, backup, workerPid } = await startAll(1)
+  setBackup(lab.inventory, { ...backup, keep: 1 })
+  const value = randomBytes(750_000).toString('base64')
+  let keys = 0
+  for (const gigabytes of sizes) {
+    while (keys < gigabytes * 1000) await clients[0]?.put(`ballast/${keys++}`, value, 60_000)
+    let most = 0
+    const timer = setInterval(() => (most = Math.max(most, megabytes(workerPid))), 200)
+    const options = { workflowId: `backup-${gigabytes}`, taskQueue: 'quorate', args: [{ cluster: 'demo' }] }
+    const startMs = Date.now()
+    await temporal.workflow.execute('etcd-backup', options).finally(() => clearInterval(timer))
+    console.log(
+      `${gigabytes} GB: the worker had at most ${Math.round(most)} MB; ${Math.round((Date.now() - startMs) / 1000)} s`,
+    )
+  }
+}
+
+try {
+  await (flags.gigabytes
+    ? measureMemory(flags.gigabytes.split(',').map(Number))
+    : measureContinuous(Number(flags.rounds)))
+} finally {
+  for (const closer of closers.toReversed()) await closer()
+}

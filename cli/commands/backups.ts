@@ -1,0 +1,75 @@
+import { bytesText } from '../../dsl/util/duration.ts'
+import { type Command, unknownName } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { inventoryFile } from '../files/inventory-file.ts'
+import { recordFlag } from '../record.ts'
+import { roomIn, table } from '../view/table.ts'
+import { plainLine } from '../view/terminal.ts'
+
+export const backups: Command = {
+  name: 'backups',
+  usage: '[CLUSTER] [--verify] [--inventory FILE]',
+  summary: 'list the backups in all places',
+  details: `The command reads the inventory as \`quorate inventory check\` does, and asks the hosts and buckets from this machine. It
+needs no worker, and changes nothing. PLACE and PATH are the inputs snapshotHost and snapshotPath of a restore. Exit code 1
+means that a place did not answer, or that something is broken.`,
+  flags: {
+    inventory: { type: 'string', value: 'FILE', help: 'the inventory' },
+    verify: { type: 'boolean', help: 'read every backup, and the changes after the newest' },
+    ...recordFlag,
+  },
+  positionals: { min: 0, max: 1 },
+  async run({ positionals: [named], flags, terminal, environment }) {
+    const { seeInventory } = await import('../files/current-inventory.ts')
+    const file = inventoryFile(flags.text('inventory'), environment)
+    const seen = await seeInventory(file, { flags, environment })
+    if ('unknown' in seen)
+      terminal.err(`It is unknown what runs have changed in the inventory. ${seen.unknown}`)
+    const names = Object.values(seen.inventory.clusters).flatMap(({ name, kind }) =>
+      kind === undefined ? name : [],
+    )
+    if (named !== undefined && !names.includes(named)) throw unknownName('cluster', named, names)
+    const { readBackups } = await import('../files/read-backups.ts')
+    const clusters = await readBackups(
+      seen.inventory,
+      named === undefined ? names : [named],
+      flags.on('verify'),
+    )
+    const rows = clusters.flatMap(({ cluster, backups: all }) =>
+      all.map(({ takenAt, revision, sizeBytes, state, host, path }) => [
+        cluster,
+        takenAt.replace(/\.\d+Z$/, 'Z'),
+        String(revision),
+        bytesText(sizeBytes),
+        state,
+        host,
+        path,
+      ]),
+    )
+    const head = ['CLUSTER', 'TAKEN', 'REVISION', 'SIZE', 'STATE', 'PLACE', 'PATH']
+    const problems = clusters.flatMap(({ backups: all, unknown, latest }) => [
+      ...all.flatMap(({ why }) => (why === '' ? [] : `A backup is broken: ${why}.`)),
+      ...unknown,
+      ...(latest?.problems ?? []),
+    ])
+    if (flags.on('json')) terminal.out(JSON.stringify({ clusters }, null, 2))
+    else {
+      terminal.out(rows.length > 0 ? table(head, rows, roomIn(terminal)) : 'No backup was found.')
+      for (const { cluster, latest } of clusters)
+        if (latest) terminal.out(plainLine(`${cluster}: ${continuousText(latest)}`))
+      for (const problem of problems) terminal.err(plainLine(problem))
+    }
+    return problems.length === 0 ? exitCodes.done : exitCodes.failed
+  },
+}
+
+const continuousText = ({
+  wholeUntil,
+  revision,
+}: {
+  readonly wholeUntil: string
+  readonly revision: number
+}): string =>
+  wholeUntil === ''
+    ? 'no changes of the continuous backup were found after the newest snapshot.'
+    : `with the continuous backup, the data is whole up to ${wholeUntil} (revision ${revision}).`

@@ -1,0 +1,29 @@
+import { collect, inOrder } from '../../activities/common/in-order.ts'
+import { clusterNamed } from '../../activities/common/look-up.ts'
+import { withRedaction } from '../../activities/common/redact/leaving.ts'
+import { unrecorded } from '../../activities/engine/action/record.ts'
+import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
+import { createEnvironment } from '../../activities/environment.ts'
+import { describeBackups } from '../../activities/etcd/backup/view.ts'
+import { findLatestPoint } from '../../activities/etcd/changes/point.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+
+/** Asks the places of some clusters from this machine. `latest` is null without a continuous backup or a snapshot. */
+export async function readBackups(inventory: Inventory, names: readonly string[], verify: boolean) {
+  const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
+  const stop = new AbortController()
+  try {
+    const run = { id: '', key: '', runbook: '', hash: '' }
+    const context = await createReadingContext(environment, { run }, stop.signal)
+    const read = async (name: string) => {
+      const cluster = clusterNamed(inventory, name)
+      const kept = await describeBackups(context, cluster, verify ? Infinity : 0)
+      const latest = await findLatestPoint(context, cluster, kept, { read: verify })
+      return { cluster: name, backups: kept.backups, latest: latest ?? null, unknown: kept.unknown }
+    }
+    return await withRedaction(() => collect(inOrder(names, 8, read)))
+  } finally {
+    stop.abort()
+    await environment.close()
+  }
+}

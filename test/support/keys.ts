@@ -1,0 +1,22 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Etcd3 } from 'etcd3'
+
+/** A client that shares no code with Quorate's own. */
+export const otherClient = (endpoint: string): Etcd3 => new Etcd3({ hosts: `http://${endpoint}` })
+
+/** Returns all keys with value and lease, as text. */
+export async function allKeysOf(client: Etcd3, revision = 0): Promise<Record<string, string>> {
+  const { kvs } = await client.kv.range({ key: Buffer.from([0]), range_end: Buffer.from([0]), revision })
+  return Object.fromEntries(
+    kvs.map(({ key, value, lease }) => [key.toString('hex'), `${value.toString('hex')} ${lease}`]),
+  )
+}
+
+/** Makes an age identity in a directory, and returns the settings of `backup` for it. */
+export async function ageSettings(directory: string) {
+  const identity = await generateX25519Identity()
+  writeFileSync(join(directory, 'backup.key'), identity, { mode: 0o600 })
+  return { recipients: [await identityToRecipient(identity)], identity: join(directory, 'backup.key') }
+}
