@@ -17,8 +17,10 @@ test.each(actions)('%s describes itself and every field', (name, action) => {
   expect(Object.keys(properties(action.input))).toEqual(expect.arrayContaining([...action.subject]))
 })
 
-test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (_name, action) => {
-  expect(action.prepare(action.example).disrupts !== undefined).toBe(action.effect === 'disrupt')
+test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (name, action) => {
+  // That one ends the quorum on purpose: docs/safety.md.
+  const isGuarded = action.effect === 'disrupt' && name !== 'service.stopTogether'
+  expect(action.prepare(action.example).disrupts !== undefined).toBe(isGuarded)
 })
 
 test.each(actions)(

@@ -1,7 +1,8 @@
-// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--gigabytes 0.25,8]`.
+// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--members 3] [--gigabytes 0.25,8]`.
 // Without --gigabytes it measures the continuous backup: what it costs a client, and what the loss of all hosts loses.
+import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -24,7 +25,11 @@ import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
 import { megabytes, processorMs } from './usage.ts'
 
 const { values: flags } = parseArgs({
-  options: { rounds: { type: 'string', default: '5' }, gigabytes: { type: 'string' } },
+  options: {
+    rounds: { type: 'string', default: '5' },
+    members: { type: 'string', default: '3' },
+    gigabytes: { type: 'string' },
+  },
 })
 const writesPerSecond = 1000
 const { signal } = new AbortController()
@@ -74,6 +79,14 @@ const quantile = (values: readonly number[], share: number): number =>
 const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
 const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
 
+/** A process that would have a machine of its own gets only the processor time that members and client leave. */
+function putLast(pid: number): void {
+  for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
+  // A priority counts only within a session: "The autogroup feature" in sched(7).
+  const [group, own] = [`/proc/${pid}/autogroup`, '/proc/self/autogroup']
+  if (existsSync(own) && readFileSync(group, 'utf8') !== readFileSync(own, 'utf8')) writeFileSync(group, '19')
+}
+
 async function startAll(members: number) {
   await provideStore('seaweedfs', console.error)
   const finder = createBinaryFinder()
@@ -111,14 +124,12 @@ async function startAll(members: number) {
     recipients: [await identityToRecipient(await generateX25519Identity())],
   }
   const workerPid = Number(readFileSync(join(state, 'worker.pid'), 'utf8'))
-  // They would have machines of their own, so they get only the processor time that members and client leave.
-  for (const pid of [workerPid, store.server.pid, temporal.pid()])
-    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
+  for (const pid of [workerPid, store.server.pid, temporal.pid()]) putLast(pid ?? 0)
   return { lab, temporal: connection.client, clients, backup, workerPid }
 }
 
 async function measureContinuous(rounds: number): Promise<void> {
-  const { lab, temporal, clients, backup, workerPid } = await startAll(3)
+  const { lab, temporal, clients, backup, workerPid } = await startAll(Number(flags.members))
   const membersMs = () =>
     lab.hosts.reduce(
       (sum, { layout }) =>
@@ -138,27 +149,35 @@ async function measureContinuous(rounds: number): Promise<void> {
     )
     await waitFor('the snapshot', () => hasEnded('quorate-lock/demo'))
   }
-  const latency = async (continuous: boolean) => {
-    await switchTo(continuous)
+  const { etcdctl } = await createBinaryFinder().etcd('3.6')
+  const endpoint = lab.hosts.map(({ address, clientPort }) => `${address}:${clientPort}`).join()
+  /** `watch` is the least that any continuous backup costs: a watcher that throws the changes away. */
+  const latency = async (mode: 'on' | 'off' | 'watch') => {
+    await switchTo(mode === 'on')
+    const words = ['watch', '--prefix', '', '--endpoints', endpoint, '--write-out', 'protobuf']
+    const watcher = mode === 'watch' ? spawn(etcdctl, words, { stdio: 'ignore', detached: true }) : undefined
+    if (watcher?.pid !== undefined) putLast(watcher.pid)
     await writeUntil(sleep(2000), clients)
     const before = { members: membersMs(), worker: processorMs(workerPid) }
     const times = (await writeUntil(sleep(8000), clients)).map(({ tookMs }) => tookMs)
     const [members, worker] = [membersMs() - before.members, processorMs(workerPid) - before.worker]
+    watcher?.kill()
     const [median, tail] = [quantile(times, 0.5), quantile(times, 0.99)]
     console.log(
-      `${continuous ? 'on ' : 'off'}: ${times.length} writes, median ${median.toFixed(2)} ms, 99 % ${tail.toFixed(1)} ms; processor time: members ${members} ms, worker ${worker} ms`,
+      `${mode}: ${times.length} writes, median ${median.toFixed(2)} ms, 99 % ${tail.toFixed(1)} ms; processor time: members ${members} ms, worker ${worker} ms`,
     )
     return { median, tail, members }
   }
   const pairs = []
   for (let round = 0; round < rounds; round++)
-    pairs.push({ on: await latency(true), off: await latency(false) })
-  for (const figure of ['median', 'tail', 'members'] as const) {
-    const ratios = pairs.map(({ on, off }) => on[figure] / off[figure])
-    console.log(
-      `on / off, ${figure}: ${[0, 0.5, 1].map((at) => quantile(ratios, at).toFixed(2)).join(' ')} (least, middle, most)`,
-    )
-  }
+    pairs.push({ on: await latency('on'), off: await latency('off'), watch: await latency('watch') })
+  for (const mode of ['on', 'watch'] as const)
+    for (const figure of ['median', 'tail', 'members'] as const) {
+      const ratios = pairs.map((one) => one[mode][figure] / one.off[figure])
+      console.log(
+        `${mode} / off, ${figure}: ${[0, 0.5, 1].map((at) => quantile(ratios, at).toFixed(2)).join(' ')} (least, middle, most)`,
+      )
+    }
   const hosts = lab.hosts.map(({ name }) => name)
   for (let round = 0; round < rounds; round++) {
     await switchTo(true)

@@ -11,7 +11,8 @@ import { expect, test } from '@jest/globals'
 test('`--help` loads one file of code, without any package', async () => {
   const { packages, parts, bytes } = await loadedBy(['--help'])
   expect(packages).toEqual([])
-  expect(parts).toBe(2)
+  // The entry, the code, and the helpers of the bundler, which the S3 client shares.
+  expect(parts).toBe(3)
   expect(bytes).toBeLessThan(320_000)
 })
 
@@ -31,7 +32,7 @@ test('`run` loads the client for Temporal from a few files', async () => {
       TEMPORAL_ADDRESS: `127.0.0.1:${port}`,
     })
     expect(packages).toEqual([])
-    expect(parts).toBeLessThan(40)
+    expect(parts).toBeLessThan(45)
     expect(bytes).toBeGreaterThan(2_000_000)
     expect(bytes).toBeLessThan(4_900_000)
   } finally {

@@ -70,9 +70,7 @@ export async function watchToEnd(
     if (interrupt.signal.aborted || left === exitCodes.interrupted)
       return local ? exitCodes.interrupted : leave(last, id, terminal.err)
     if (last === undefined || (last.open && left !== undefined)) return exitCodes.unreachable
-    const code = codeOf(last)
-    if (code === exitCodes.locked) terminal.err('Use --wait to wait for the lock.')
-    return code
+    return codeOf(last)
   } finally {
     interrupt.release()
   }

@@ -95,6 +95,9 @@ steps:
 
 
         **This will be undone:** ${{ vars.undone }}
+        Users, roles and passwords, if etcd has any, become those of the snapshot of ${{ steps.made.point.takenAt }}.
+        ${{ !steps.made.refusesLogin ? "" : "THAT SNAPSHOT REFUSES THE PASSWORD IN THE INVENTORY. Approve only if you " +
+        "have the password of that time, and put it there when the members start." }}
 
 
         ${{ steps.quorum.lost ? "The quorum is lost, so there is no backup of the present." :

@@ -15,6 +15,7 @@ test('says nothing, and everything has its default', () => {
     auditKey: '/home/q/audit/seal.pem',
     anchors: '',
     heartbeatTimeoutMs: 10_000,
+    continuousBackup: true,
     remindAfterMs: 900_000,
     stopWaitMs: 300_000,
   })
@@ -44,6 +45,7 @@ test('what is said counts, relative to where it is said', () => {
     auditKey: '/here/state/audit/seal.pem',
     anchors: '',
     heartbeatTimeoutMs: 3000,
+    continuousBackup: true,
     remindAfterMs: 900_000,
     stopWaitMs: 300_000,
     notify: 'channels.yaml',

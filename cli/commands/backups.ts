@@ -71,5 +71,5 @@ const continuousText = ({
   readonly revision: number
 }): string =>
   wholeUntil === ''
-    ? 'no changes of the continuous backup were found after the newest snapshot.'
+    ? 'the continuous backup has nothing after the newest snapshot. Without writes, that is normal for a minute.'
     : `with the continuous backup, the data is whole up to ${wholeUntil} (revision ${revision}).`

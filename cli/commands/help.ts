@@ -91,7 +91,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Answer: ['approve', 'reject', 'confirm', 'answer', 'retry', 'skip', 'rollback', 'abort'],
   Stop: ['pause', 'resume', 'cancel'],
   Repeat: ['schedule', 'schedules', 'unschedule'],
-  'Look back': ['audit'],
+  'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
   'Set up': ['inventory', 'worker', 'doctor', 'key', 'chatops', 'completion'],
   Read: ['docs', 'help', 'version'],

@@ -4,6 +4,7 @@ import { withRedaction } from '../../activities/common/redact/leaving.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
+import { whyUndecryptable } from '../../activities/etcd/backup/age.ts'
 import { describeBackups } from '../../activities/etcd/backup/view.ts'
 import { findLatestPoint } from '../../activities/etcd/changes/point.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
@@ -18,8 +19,17 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
     const read = async (name: string) => {
       const cluster = clusterNamed(inventory, name)
       const kept = await describeBackups(context, cluster, verify ? Infinity : 0)
-      const latest = await findLatestPoint(context, cluster, kept, { read: verify })
-      return { cluster: name, backups: kept.backups, latest: latest ?? null, unknown: kept.unknown }
+      const latest = await findLatestPoint(context, cluster, kept, { read: verify, everywhere: true })
+      const keys = new Map(
+        kept.found.backups.map(({ manifest: { recipients } }) => [recipients.join(), recipients]),
+      )
+      const tried =
+        verify && cluster.backup?.identity !== undefined
+          ? [...keys.values()].filter(({ length }) => length > 0)
+          : []
+      const locked = await Promise.all(tried.map((recipients) => whyUndecryptable(cluster, recipients)))
+      const unknown = [...kept.unknown, ...new Set(locked.filter((why) => why !== undefined))]
+      return { cluster: name, backups: kept.backups, latest: latest ?? null, unknown }
     }
     return await withRedaction(() => collect(inOrder(names, 8, read)))
   } finally {

@@ -20,21 +20,26 @@ export const snapshotFlag = {
   snapshot: {
     type: 'string',
     value: 'FILE',
-    help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath`,
+    help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath, or those of a drill`,
   },
 } as const satisfies Readonly<Record<string, FlagSpec>>
 
 /** Returns the inputs of `--input`, `--cluster` and `--snapshot`. */
-export function readRunInputs({ flags, local, environment }: Invocation): Readonly<Record<string, string>> {
+export function readRunInputs({
+  positionals: [runbook],
+  flags,
+  local,
+  environment,
+}: Invocation): Readonly<Record<string, string>> {
   const file = flags.text('snapshot')
+  const what = runbook === 'etcd-backup-drill' ? 'backup' : 'snapshot'
   if (file !== undefined && local === undefined && joinedUp(environment) === undefined)
     throw new UsageError(
-      `--snapshot needs a worker on this machine: add --local. For a file on the machine of another worker, set the inputs snapshotHost=${workersMachine} and snapshotPath.`,
+      `--snapshot needs a worker on this machine: add --local. For a file on the machine of another worker, set the inputs ${what}Host=${workersMachine} and ${what}Path.`,
     )
   if (file !== undefined && !existsSync(file))
     throw new UsageError(`--snapshot: there is no file ${resolve(file)}.`)
-  const snapshot =
-    file === undefined ? [] : [`snapshotHost=${workersMachine}`, `snapshotPath=${resolve(file)}`]
+  const snapshot = file === undefined ? [] : [`${what}Host=${workersMachine}`, `${what}Path=${resolve(file)}`]
   return readInputs([...flags.texts('input'), ...snapshot], flags.text('cluster'))
 }
 

@@ -169,7 +169,7 @@ test('paths are relative to the inventory, and missing settings have defaults', 
     auth: { user: 'root', password: 'file:/etc/quorate/secret' },
     binaries: '/etc/quorate/programs',
     backup: {
-      directory: '/var/lib/quorate/backups',
+      places: [{ directory: '/var/lib/quorate/backups' }],
       recipients: [],
       identity: '/etc/quorate/age.txt',
       keepCount: 7,

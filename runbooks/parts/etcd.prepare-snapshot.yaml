@@ -42,6 +42,7 @@ steps:
       host: ${{ steps.point.host }}
       path: ${{ steps.point.path }}
       keys: '${{ steps.fetched.backups.size() > 0 ? steps.fetched.backups[0].keys : -1 }}'
+      refusesLogin: false
       problems: ${{ [""].take(0) }}
       notCompared: ${{ [""].take(0) }}
   - id: later
@@ -57,6 +58,7 @@ steps:
           host: ${{ inputs.host }}
           path: ${{ steps.applied.path }}
           keys: ${{ steps.applied.keys }}
+          refusesLogin: ${{ steps.applied.refusesLogin }}
           problems: ${{ steps.applied.problems }}
           notCompared: ${{ steps.applied.notCompared }}
 outputs:
@@ -64,5 +66,6 @@ outputs:
   path: ${{ vars.path }}
   keys: ${{ vars.keys }}
   point: ${{ steps.point }}
+  refusesLogin: ${{ vars.refusesLogin }}
   problems: ${{ steps.point.problems + vars.problems }}
   notCompared: ${{ vars.notCompared }}

@@ -186,6 +186,25 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.4', '3.5', '3.7']))('etcd %s', (mino
     renameSync(`${file}.away`, file)
   })
 
+  test('a hole is reported although another place is whole', async () => {
+    const [vault, copy] = [join(at.root, 'vault'), join(at.root, 'copy')]
+    const { snapshotRevision, changesPath } = await at.act('backup.point')
+    await stop?.()
+    cpSync(vault, copy, { recursive: true })
+    const piece = readdirSync(changesPath)
+      .map(pieceNamed)
+      .find((one) => one && one.first > snapshotRevision && one.first <= one.last)
+    rmSync(join(changesPath.replace(vault, copy), piece?.name ?? ''))
+    const own = { host: 'h2', directory: vault, continuous: true }
+    setBackup(at.lab.inventory, { ...own, places: { other: { host: 'h1', directory: copy } } })
+    expect(await at.act('backup.point')).toMatchObject({
+      changesHost: 'h2',
+      problems: [expect.stringContaining('are missing')],
+    })
+    setBackup(at.lab.inventory, own)
+    follow()
+  })
+
   test('it goes on after a pause, and a compaction that it missed begins a new chain and is told', async () => {
     await stop?.()
     await client.put('paused').value('1')

@@ -53,6 +53,12 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
         { host: 'h2', state: 'sound' },
         { host: '@offsite', state: 'sound', encrypted: true },
       ])
+      expect(listed.code).toBe(0)
+      use({ places: { offsite, vault }, ...(await ageSettings(at.root)) })
+      expect(await quorate(['backups', '--inventory', at.lab.inventory, '--verify'])).toMatchObject({
+        code: 1,
+        err: expect.stringContaining('cannot be decrypted'),
+      })
     })
 
     test('retention keeps the last sound backup of each place', async () => {

@@ -87,8 +87,15 @@ describe('on a cluster', () => {
   test('every call is either a read or refused', () => {
     const { endpoint } = spied()
     expect(Object.keys(endpoint).toSorted()).toEqual(
-      ['host', 'url', ...reads, ...changes, ...upkeep].toSorted(),
+      ['host', 'url', 'keyspace', ...reads, ...changes, ...upkeep].toSorted(),
     )
+  })
+
+  test('of its keyspace, a write is noted and not sent', async () => {
+    const { endpoint, record } = spied()
+    const written = endpoint.keyspace(new AbortController().signal).write([])
+    await expect(written).rejects.toThrow('A plan does not make this change')
+    expect(record.changes).toHaveLength(1)
   })
 
   test.each(reads)('%s is sent', async (call) => {

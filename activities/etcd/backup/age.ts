@@ -3,7 +3,8 @@ import { ReadableStream } from 'node:stream/web'
 import { Decrypter, Encrypter } from 'age-encryption'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { readText } from '../../common/text-file.ts'
-import { ActionError, RefusedError } from '../../common/failure.ts'
+import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
+import { collect } from '../../common/in-order.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
@@ -78,6 +79,18 @@ export async function decryption(
     `${where} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
     { precondition: 'snapshot-decryptable' },
   )
+}
+
+/** Says why the inventory's identity cannot open what is encrypted to these recipients. Nothing is read but the identity. */
+export async function whyUndecryptable(
+  cluster: Pick<Cluster, 'name' | 'backup'>,
+  recipients: readonly string[],
+): Promise<string | undefined> {
+  const tried = await attempt(async () => {
+    const decrypt = await decryption(cluster, `A backup of ${cluster.name}`)
+    await collect(decrypt(encryptedTo(recipients)(Readable.from([Buffer.from('quorate')]))))
+  })
+  return 'why' in tried ? tried.why : undefined
 }
 
 /** Returns the encryption that the inventory asks for, if it does. */

@@ -81,6 +81,11 @@ test.each<[string, readonly string[], { keepCount: number; keepMs?: number }, re
   expect(files(whatGoes(all, found, retention, now))).toEqual(expected)
 })
 
+test('the snapshots that the kept changes begin with stay', () => {
+  const continuous = { keepMs: 2.5 * day, snapshotEveryMs: day }
+  expect(files(whatGoes(all, all.slice(0, 1), { keepCount: 1, continuous }, now))).toEqual(['2', '1'])
+})
+
 test('a backup dated in the future is not too old', () => {
   const ahead = [backup('2', { revision: 2 }), backup('1', { takenAt: '2099-01-01T00:00:00Z' })]
   expect(whatGoes(ahead, ahead.slice(0, 1), { keepCount: 1, keepMs: day }, now)).toEqual([])

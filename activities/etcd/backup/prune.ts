@@ -12,7 +12,7 @@ import { hostsOf } from '../client/pool.ts'
 export const backupPrune = defineAction({
   name: 'backup.prune',
   title: 'remove old backups',
-  doc: 'Removes old backups of a cluster by the retention in the inventory, in each place by itself. Reads the newest backups in full until `keep` of them are sound, and removes those older than the last of these. In a bucket it reads only until one is sound, and leaves what is locked. With `maxAge`, a removed backup must also be older than that. Removes nothing while there are fewer than `keep` sound backups. Does nothing if the inventory has no `backup`.',
+  doc: 'Removes old backups of a cluster by the retention in the inventory, in each place by itself. Reads the newest backups in full until `keep` of them are sound, and removes those older than the last of these. In a bucket it reads only until one is sound, and leaves what is locked. With `maxAge`, a removed backup must also be older than that, and with a continuous backup older than its changes. Removes nothing while there are fewer than `keep` sound backups. Does nothing if the inventory has no `backup`.',
   effect: 'destroy',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -110,7 +110,7 @@ async function removeBackup(
 export function whatGoes(
   backups: readonly Backup[],
   sound: readonly Backup[],
-  { keepCount, keepMs }: Pick<BackupStore, 'keepCount' | 'keepMs'>,
+  { keepCount, keepMs, continuous }: Pick<BackupStore, 'keepCount' | 'keepMs' | 'continuous'>,
   nowMs: number,
 ): readonly Backup[] {
   const last = sound[keepCount - 1]
@@ -118,8 +118,10 @@ export function whatGoes(
   const older = backups
     .slice(backups.indexOf(last) + 1)
     .filter((backup) => !sound.some((kept) => isSameBackup(kept, backup)))
-  if (keepMs === undefined) return older
-  return older.filter(({ manifest }) => nowMs - Date.parse(manifest.takenAt) > keepMs)
+  if (keepMs === undefined && continuous === undefined) return older
+  // The oldest change that is kept needs the snapshot before it.
+  const leastMs = Math.max(keepMs ?? 0, continuous ? continuous.keepMs + continuous.snapshotEveryMs : 0)
+  return older.filter(({ manifest }) => nowMs - Date.parse(manifest.takenAt) > leastMs)
 }
 
 /** Hosts that are one machine, or that share a directory, show the same file. */

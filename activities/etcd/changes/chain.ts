@@ -11,7 +11,7 @@ import {
   markOf,
   mostPieceBytes,
   paddedRevision,
-  type Piece,
+  type ChangePiece,
   type PieceContent,
   pieceNamed,
 } from './piece.ts'
@@ -61,9 +61,9 @@ export async function listPieces(
   files: StoredFiles,
   directory: string,
   revision: number,
-  isEnough: (piece: Piece) => boolean = () => false,
-): Promise<readonly Piece[]> {
-  const pieces: Piece[] = []
+  isEnough: (piece: ChangePiece) => boolean = () => false,
+): Promise<readonly ChangePiece[]> {
+  const pieces: ChangePiece[] = []
   for await (const name of files.list(directory, paddedRevision(revision))) {
     const piece = pieceNamed(name)
     if (piece === undefined) continue
@@ -88,9 +88,9 @@ export class BrokenChain extends ActionError {}
 
 /** Returns the pieces up to the first hole after a revision, and a sentence about that hole. Pure. */
 export function unbroken(
-  pieces: readonly Piece[],
+  pieces: readonly ChangePiece[],
   revision: number,
-): { pieces: readonly Piece[]; hole?: string } {
+): { pieces: readonly ChangePiece[]; hole?: string } {
   let reached = revision
   for (const [at, { first, last }] of pieces.entries()) {
     if (first > reached + 1)
@@ -105,7 +105,7 @@ export interface ChainReading {
   readonly files: StoredFiles
   readonly directory: string
   /** The result of `listPieces` for `after`. */
-  readonly pieces: readonly Piece[]
+  readonly pieces: readonly ChangePiece[]
   /** The revision of the snapshot. */
   readonly after: number
 }
@@ -118,11 +118,11 @@ const comparedRevisions = 100_000
  */
 export async function* readChain(
   reading: ChainReading,
-): AsyncGenerator<PieceContent & Pick<Piece, 'wholeMs'>> {
+): AsyncGenerator<PieceContent & Pick<ChangePiece, 'wholeMs'>> {
   const { cluster, files, directory, after } = reading
   const { pieces, hole } = unbroken(reading.pieces, after)
   let decrypting: Promise<Transform> | undefined
-  const read = async (piece: Piece) => {
+  const read = async (piece: ChangePiece) => {
     if (piece.first > piece.last) return { piece, content: { revisions: [], leases: {} } }
     const path = pathIn(directory, piece.name)
     const decrypt = piece.isEncrypted

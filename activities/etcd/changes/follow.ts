@@ -5,10 +5,10 @@ import type { Transform } from '../backup/age.ts'
 import { pathIn, type StoredFiles } from '../backup/files.ts'
 import { allKeys, type Keyspace, noLease, type WatchedRevision } from '../client/keyspace.ts'
 import type { Chain } from './chain.ts'
-import { type ChangedRevision, encodePiece, eventsOf, markOf, noMark, type Piece } from './piece.ts'
+import { type ChangedRevision, encodePiece, eventsOf, markOf, noMark, type ChangePiece } from './piece.ts'
 
 /** The end of a chain, as far as it is known to be stored. */
-export interface ChainEnd extends Pick<Piece, 'last' | 'wholeMs' | 'mark'> {
+export interface ChainEnd extends Pick<ChangePiece, 'last' | 'wholeMs' | 'mark'> {
   readonly chain: Chain
 }
 

@@ -33,7 +33,7 @@ const content = z.object({
 export type PieceContent = Omit<z.output<typeof content>, 'quorate'>
 
 /** What the name of a piece says. One without changes has `first` behind `last`, and only tells a later time. */
-export interface Piece {
+export interface ChangePiece {
   readonly name: string
   readonly first: number
   readonly last: number
@@ -59,7 +59,7 @@ export const markOf = (events: ChangedRevision['events']): string =>
 /** Names sort by their last revision, so a list can begin at a snapshot. */
 export const paddedRevision = (revision: number): string => String(revision).padStart(16, '0')
 
-export function pieceNamed(name: string): Piece | undefined {
+export function pieceNamed(name: string): ChangePiece | undefined {
   const [, last, first, wholeMs, mark = '', digest = '', age] =
     /^(\d{16})-(\d{1,16})-(\d{1,15})-([\da-f]{1,8})-([\da-f]{16})\.json\.gz(\.age)?$/.exec(name) ?? []
   if (last === undefined) return undefined
@@ -71,7 +71,7 @@ const transformed = async (bytes: Buffer, transform: Transform | undefined): Pro
   transform ? Buffer.concat(await collect(transform(streamOf([bytes])))) : bytes
 
 export async function encodePiece(
-  { last, wholeMs, mark }: Pick<Piece, 'last' | 'wholeMs' | 'mark'>,
+  { last, wholeMs, mark }: Pick<ChangePiece, 'last' | 'wholeMs' | 'mark'>,
   changes: PieceContent,
   encrypt: Transform | undefined,
 ): Promise<{ readonly name: string; readonly bytes: Buffer }> {
@@ -87,7 +87,7 @@ export const mostPieceBytes = 500 * 2 ** 20
 
 /** Returns the content, or why the piece is damaged. Throws `ActionError` if it cannot be decrypted. */
 export async function decodePiece(
-  piece: Piece,
+  piece: ChangePiece,
   bytes: Buffer,
   decrypt: Transform | undefined,
 ): Promise<PieceContent | string> {

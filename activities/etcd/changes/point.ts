@@ -92,7 +92,7 @@ export interface FoundPoint {
 
 /**
  * Follows the changes after a snapshot towards a target, in the place where they lead furthest. With `read`, every piece
- * is read and checked; without it, only the names count, and the target is the end.
+ * is read and checked; without it, only the names count, and the target is the end. `everywhere` reads all places.
  */
 export async function findPoint(
   context: PlaceContext,
@@ -101,8 +101,14 @@ export async function findPoint(
   {
     target,
     read,
+    everywhere = false,
     silent,
-  }: { readonly target: PointTarget; readonly read: boolean; readonly silent: readonly string[] },
+  }: {
+    readonly target: PointTarget
+    readonly read: boolean
+    readonly everywhere?: boolean
+    readonly silent: readonly string[]
+  },
 ): Promise<FoundPoint> {
   const places = cluster.backup?.continuous ? chainPlaces(cluster) : []
   const listings = await Promise.all(
@@ -113,15 +119,18 @@ export async function findPoint(
     ),
   )
   const listed = listings.flatMap((one) => ('value' in one ? (one.value ?? []) : []))
-  const reaches: Reach[] = []
+  const [reaches, holes]: [Reach[], string[]] = [[], []]
   for (const { byNames, reading } of listed.toSorted((a, b) => byReach(a.byNames, b.byNames))) {
     const [best] = reaches.toSorted(byReach)
-    if (best && (best.isAtTarget || best.revision >= byNames.revision)) break
+    if (best && !everywhere && (best.isAtTarget || best.revision >= byNames.revision)) {
+      holes.push(...(byNames.problem === undefined ? [] : [byNames.problem]))
+      continue
+    }
     reaches.push(read ? { ...byNames, ...(await readTowards(reading, target)) } : byNames)
   }
   const [best] = reaches.toSorted(byReach)
   const unknown = listings.flatMap((one) => ('why' in one ? [one.why] : []))
-  const problems = [...reaches.flatMap(({ problem }) => problem ?? []), ...unknown]
+  const problems = [...reaches.flatMap(({ problem }) => problem ?? []), ...holes, ...unknown]
   const isFaulty =
     reaches.some(({ problem }) => problem !== undefined) || (best === undefined && unknown.length > 0)
   return {
@@ -136,7 +145,10 @@ export async function findLatestPoint(
   context: PlaceContext,
   cluster: Cluster,
   { found, backups: views }: DescribedBackups,
-  { read, clusterId }: { readonly read: boolean; readonly clusterId?: string },
+  {
+    clusterId,
+    ...reading
+  }: { readonly read: boolean; readonly everywhere?: boolean; readonly clusterId?: string },
 ): Promise<RestorePoint | undefined> {
   const usable = found.backups.filter(
     ({ manifest }, at) =>
@@ -145,7 +157,7 @@ export async function findLatestPoint(
   const [snapshot] = cluster.backup?.continuous ? snapshotsBefore(usable, latest) : []
   return (
     snapshot &&
-    (await findPoint(context, cluster, snapshot, { target: latest, read, silent: found.silent })).point
+    (await findPoint(context, cluster, snapshot, { ...reading, target: latest, silent: found.silent })).point
   )
 }
 

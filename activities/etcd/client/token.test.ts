@@ -87,7 +87,7 @@ test('an invalid token is renewed, and only once for parallel calls', async () =
   })
 })
 
-test('a token of a cluster with a longer log does not silence a member', async () => {
+test('a token of a cluster with a longer log does not silence a member, nor hide a refused password', async () => {
   const young = await startEtcd({ size: 1, token: 'young' })
   const pool = createEtcdPool()
   try {
@@ -102,7 +102,13 @@ test('a token of a cluster with a longer log does not silence a member', async (
     expect(other.raftIndex).toBeLessThan(50)
     expect(other.clusterId).not.toBe(old.clusterId)
     expect((await both.endpoint('a').status()).clusterId).toBe(old.clusterId)
+
+    const restored = pool.cluster({ ...etcd.inventory, name: 'restored', etcd: layouts, auth })
+    await restored.endpoint('a').status()
+    process.env['QUORATE_TEST_PASSWORD'] = 'rotated'
+    await expect(restored.endpoint('d').status()).rejects.toMatchObject({ code: 'wrongPassword' })
   } finally {
+    process.env['QUORATE_TEST_PASSWORD'] = 'secret'
     pool.close()
     await young.end()
   }

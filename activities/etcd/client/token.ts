@@ -48,7 +48,8 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
  *
  * A token ends in a raft index, and etcd holds the call until it has applied that index (`isValidSimpleToken` in
  * server/auth/simple_token.go). A restored cluster has a shorter log, so it neither answers nor rejects an older token.
- * Therefore a short read that has waited for half its time logs in anew, and is sent again if it times out.
+ * Therefore a short read that has waited for half its time logs in anew, and is sent again if it times out. A
+ * restored cluster may have a former password, too: then that is the error.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
@@ -76,8 +77,8 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       const send = (token: string | undefined) =>
         channel.call(method, request, { ...options, ...(token !== undefined && { token }) })
       const renew = () => keeper.renew(channel, used, options.timeoutMs)
-      let fresh: string | undefined
-      const doubt = async () => (fresh = await renew().catch(() => undefined))
+      let fresh: unknown
+      const doubt = async () => (fresh = await renew().catch((refusal: unknown) => refusal))
       const doubts =
         used !== undefined && options.timeoutMs <= longestRepeatedMs && onlyReads(method, request)
       const timer = doubts ? setTimeout(() => void doubt(), options.timeoutMs / 2) : undefined
@@ -86,8 +87,9 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error
         if (needsNewToken(error, used)) return send(await renew())
-        if (fresh && error.code === 'noAnswerInTime') return send(fresh)
-        throw error
+        if (error.code !== 'noAnswerInTime') throw error
+        if (typeof fresh === 'string') return send(fresh)
+        throw fresh instanceof EtcdError && fresh.code === 'wrongPassword' ? fresh : error
       }
     },
   }

@@ -80,7 +80,7 @@ async function writeStagedKeys(context: ActionContext, asked: Staged, decide: De
     throw new RefusedError(
       `${asked.cluster} has had another cluster ID when these keys were compared with it.`,
       {
-        precondition: keysStaged.name,
+        precondition: 'keys-staged',
       },
     )
   const decisions = await collect(inOrder(keys, 16, async (one) => decide(one, await live.get(one.key, 0))))

@@ -49,6 +49,7 @@ export const changesApply = defineAction({
       .string()
       .describe('Path of the new snapshot on that host. Its manifest tells the revision that it stands for'),
     keys: z.int().describe('Number of its keys'),
+    refusesLogin: z.boolean().describe("The snapshot is known to refuse the inventory's user or password"),
     problems: z.array(z.string()).describe('Differences from the running cluster, one sentence each'),
     notCompared: z.array(z.string()).describe('Why it could not be compared, one sentence each'),
   }),
@@ -70,7 +71,7 @@ export const changesApply = defineAction({
       problems: [],
     },
   },
-  complete: (given) => ({ problems: [], notCompared: [], ...given }),
+  complete: (given) => ({ refusesLogin: false, problems: [], notCompared: [], ...given }),
   timeoutMs: scratchLimitMs,
   preconditions: [loginReadable, programsInstalled, roomForScratch],
   probe: async (asked, context) => {
@@ -79,7 +80,7 @@ export const changesApply = defineAction({
     const made =
       (await files.size(`${path}.json`)) === undefined ? undefined : await readManifest(files, `${path}.json`)
     const notCompared = asked.sample > 0 ? ['An earlier try has applied the changes.'] : []
-    return made && { path, keys: made.keys, problems: [], notCompared }
+    return made && { path, keys: made.keys, refusesLogin: false, problems: [], notCompared }
   },
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
@@ -151,7 +152,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
         endpoint,
         revision: ready.revision,
       })
-      const { version } = await endpoint.status({ signal })
+      const [{ version }, refusesLogin] = [await endpoint.status({ signal }), await scratch.refusesLogin()]
       const { revision, totalKey: _counted, ...file } = await scratch.save()
       if (revision > ready.revision) return undefined
       const manifest: BackupManifest = {
@@ -174,7 +175,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
         storedSha256: file.sha256,
         recipients: [],
       }
-      return { manifest, ...compared }
+      return { manifest, refusesLogin, ...compared }
     },
   )
 }

@@ -13,6 +13,7 @@ import { type SnapshotFacts, snapshotFacts } from '../backup/snapshot-script.ts'
 import { type Channel, openChannel } from '../client/channel.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { etcdEndpoint } from '../client/endpoint.ts'
+import { EtcdError } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper, withToken } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
@@ -21,6 +22,8 @@ import { receivedIn } from './snapshot-distribute.ts'
 /** A throw-away etcd with the data of a snapshot. Changes to it are not recorded, because it is no member. */
 export interface ScratchEtcd {
   readonly endpoint: EtcdEndpoint
+  /** True if the data has access control, and etcd says that the inventory's user or password is wrong. */
+  refusesLogin(): Promise<boolean>
   /** Writes a snapshot of its data to `result`, and ends it. */
   save(): Promise<SnapshotFacts>
 }
@@ -71,9 +74,15 @@ export async function withScratchEtcd<Result>(
   let channel: Channel | undefined
   try {
     const [url = '', keys = ''] = await Promise.race([ready, ended])
-    channel = await channelTo(context, cluster, host, { url, keys })
+    const opened = (channel = await channelTo(context, cluster, host, { url, keys }))
     return await use({
       endpoint: etcdEndpoint({ host: name, url, channel, clusterVersion: async () => undefined }),
+      async refusesLogin() {
+        const login =
+          cluster.auth && tokenKeeper(cluster.name, cluster.auth, () => []).renew(opened, undefined, 10_000)
+        const refusal = await login?.catch((error: unknown) => error)
+        return refusal instanceof EtcdError && refusal.code === 'wrongPassword'
+      },
       async save() {
         input.end('save\n')
         await ended

@@ -95,7 +95,13 @@ export const snapshotDistribute = defineAction({
     to: ['host-1', 'host-2'],
   },
   // Tests of runbooks may leave these outputs out.
-  complete: (given) => ({ hashed: true, unknown: [], ...given, backups: listOf(given['backups']) }),
+  complete: (given) => ({
+    sha256: '',
+    hashed: true,
+    unknown: [],
+    ...given,
+    backups: listOf(given['backups']),
+  }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [snapshotDecryptable, roomForSnapshot],
   run: async ({ cluster: name, ...asked }, context) => {

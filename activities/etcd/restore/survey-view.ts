@@ -122,7 +122,8 @@ export const survey = z.strictObject({
   summary: text.describe('A summary for the person who decides, in lines'),
 })
 
-export const useWorkingCluster = 'Use a runbook for a working cluster, such as etcd-replace-member.'
+export const useWorkingCluster =
+  'Use a runbook for a working cluster, such as etcd-replace-member. To restore a snapshot all the same, run etcd-stop-cluster first.'
 
 /** Adds the outputs that tests of runbooks may leave out. */
 export function completeSurvey(given: Values): Json {

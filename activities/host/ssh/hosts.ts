@@ -3,6 +3,7 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
+import { Tail } from './tail.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
 import { type SshChannel, ConnectionLost, type ConnectSettings, defaultConnectSettings } from './login.ts'
@@ -228,8 +229,8 @@ export class SshHost implements RemoteHost {
   ): AsyncGenerator<Buffer, Omit<Exited, 'stdout'>> {
     const all = this.privilegedArgv(argv)
     const channel = await this.#explained(all, this.#channel(all))
-    let stderr = ''
-    channel.stderr.on('data', (chunk: Buffer) => (stderr = `${stderr}${chunk.toString()}`.slice(-2000)))
+    const [said, errorMark] = [new Tail(2000), new AfterMark()]
+    channel.stderr.on('data', (chunk: Buffer) => said.push(errorMark.rest(chunk)))
     const closed = new Promise<unknown>((resolve) => channel.once('close', resolve))
     const chunks = channel.pipe(new PassThrough())
     const abort = () => chunks.destroy(new ActionError('The reading was cancelled.'))
@@ -240,7 +241,7 @@ export class SshHost implements RemoteHost {
       const mark = new AfterMark()
       for await (const chunk of chunks) yield mark.rest(chunk)
       const code = await closed
-      if (typeof code === 'number') return { code, stderr }
+      if (typeof code === 'number') return { code, stderr: errorMark.unmarked || said.text() }
       throw this.#explain(all, new ConnectionLost('no exit code came', true))
     } finally {
       signal.removeEventListener('abort', abort)
