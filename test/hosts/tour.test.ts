@@ -119,43 +119,51 @@ describeOnHosts('a cluster on real hosts', () => {
   )
 
   let dead: string
-  test('a dead member is replaced, and the run waits while a second member is dead', async () => {
-    const [member = '', other = ''] = names.filter((name) => hostOf(name) !== 'h4')
-    dead = hostOf(member)
-    await world.lab.kill(dead)
-    const { result, lost } = await whileWriting(world, async () => {
-      const replacing = await run('etcd-replace-member', {
-        member,
-        to: 'h5',
-        patience: '10s',
-        acknowledgeUnreachable: dead,
+  campaignTest(
+    'a dead member is replaced, and the run waits while a second member is dead',
+    async () => {
+      const [member = '', other = ''] = names.filter((name) => hostOf(name) !== 'h4')
+      dead = hostOf(member)
+      await world.lab.kill(dead)
+      const { result, lost } = await whileWriting(world, async () => {
+        const replacing = await run('etcd-replace-member', {
+          member,
+          to: 'h5',
+          patience: '10s',
+          acknowledgeUnreachable: dead,
+        })
+        await begun(replacing, 'added/start')
+        await world.lab.stopEtcd(hostOf(other))
+        expect((await waitingOf(replacing)).offers).toContain('retry')
+        await world.lab.startEtcd(hostOf(other))
+        await decide(replacing, 'retry')
+        return replacing.result()
       })
-      await begun(replacing, 'added/start')
-      await world.lab.stopEtcd(hostOf(other))
-      expect((await waitingOf(replacing)).offers).toContain('retry')
-      await world.lab.startEtcd(hostOf(other))
-      await decide(replacing, 'retry')
-      return replacing.result()
-    })
-    expect(lost).toEqual([])
-    expect(result.outputs).toMatchObject({ member, to: 'h5', margin: 1 })
-    await untilSound(world, names)
-  }, 240_000)
+      expect(lost).toEqual([])
+      expect(result.outputs).toMatchObject({ member, to: 'h5', margin: 1 })
+      await untilSound(world, names)
+    },
+    240_000,
+  )
 
-  test('the host of the replaced member comes back with its old data, and etcd-fence-returned fences it', async () => {
-    const advice = async () => {
-      const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
-      return textOf(JSON.stringify(outputs['advice']))
-    }
-    expect(await advice()).toMatch(`${dead} still does not answer, and demo continued without it`)
-    await world.lab.boot(dead)
-    expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
-    const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
-    expect(outputs).toEqual({ fenced: [dead], away: [] })
-    expect((await world.lab.run(dead, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
-    expect(await advice()).not.toMatch(dead)
-    await untilSound(world, names)
-  }, 120_000)
+  campaignTest(
+    'the host of the replaced member comes back with its old data, and etcd-fence-returned fences it',
+    async () => {
+      const advice = async () => {
+        const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
+        return textOf(JSON.stringify(outputs['advice']))
+      }
+      expect(await advice()).toMatch(`${dead} still does not answer, and demo continued without it`)
+      await world.lab.boot(dead)
+      expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
+      const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
+      expect(outputs).toEqual({ fenced: [dead], away: [] })
+      expect((await world.lab.run(dead, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
+      expect(await advice()).not.toMatch(dead)
+      await untilSound(world, names)
+    },
+    120_000,
+  )
 
   campaignTest(
     'etcd is upgraded from 3.5 to 3.6, one member after another',

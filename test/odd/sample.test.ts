@@ -4,6 +4,6 @@ import { sampled } from '../support/breadth.ts'
 /** A handful of the generated clusters. The campaign draws 300. */
 
 testOddClusters(
-  sampled(['mount-point,firewall-drops,chatty-login,move', 'force-new-cluster-left']).join(' '),
+  sampled(['force-new-cluster-left', 'mount-point,firewall-drops,chatty-login,move']).join(' '),
   1,
 )

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { allocatePorts } from '../../lab/ports.ts'
 import { eventually } from '../support/etcd-processes.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 jest.setTimeout(120_000)
 
@@ -74,7 +75,7 @@ test('a stop that announces the cure is made, and the start waits for that cure'
   expect(await healthy()).toMatchObject({ voters: 3 })
 })
 
-test('a member keeps its second peer URL when it moves', async () => {
+campaignTest('a member keeps its second peer URL when it moves', async () => {
   const lease = await allocatePorts(1)
   const [port] = lease.ports
   const url = (host: string) => `http://127.0.0.1:${at.lab.host(host).peerPort}`

@@ -56,13 +56,17 @@ campaignTest(
   180_000,
 )
 
-test('a run that changes nothing also measures', async () => {
-  const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, measuring)
-  const { availability } = await run.result()
-  expect(availability).toMatchObject({ cluster: 'demo' })
-  expect(availability?.writes.acknowledged).toBeGreaterThan(0)
-  expect(await probeKeys()).toEqual([])
-}, 60_000)
+campaignTest(
+  'a run that changes nothing also measures',
+  async () => {
+    const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, measuring)
+    const { availability } = await run.result()
+    expect(availability).toMatchObject({ cluster: 'demo' })
+    expect(availability?.writes.acknowledged).toBeGreaterThan(0)
+    expect(await probeKeys()).toEqual([])
+  },
+  60_000,
+)
 
 test('the result shows a loss of the quorum, and how long a killed worker did not measure', async () => {
   const to = whoIsWhere(world).free.name
