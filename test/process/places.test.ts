@@ -57,7 +57,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
       use({ places: { offsite, vault }, ...(await ageSettings(at.root)) })
       expect(await quorate(['backups', '--inventory', at.lab.inventory, '--verify'])).toMatchObject({
         code: 1,
-        err: expect.stringContaining('cannot be decrypted'),
+        out: expect.stringContaining('cannot be decrypted'),
       })
     })
 

@@ -1,5 +1,7 @@
 import { z } from 'zod'
-import { InputError } from '../../common/failure.ts'
+import { no, yes } from '../../common/answer.ts'
+import { RefusedError } from '../../common/failure.ts'
+import type { Precondition } from '../../engine/action/action.ts'
 import { objectIn } from '../../kubernetes/objects.ts'
 import { type KeyRange, rangeOf } from '../client/keyspace.ts'
 
@@ -27,11 +29,23 @@ export interface KeySelection {
 /** The default of the API server's `--etcd-prefix`. */
 const registry = '/registry/'
 
-/** Throws `InputError`. */
-export function selectionOf(asked: Readonly<Record<keyof typeof selectionInputs, string>>): KeySelection {
+type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
+
+const isOne = ({ key, prefix, namespace }: Selecting): boolean =>
+  [key, prefix, namespace].filter(Boolean).length === 1
+const nameOne = 'Name exactly one of key, prefix and namespace.'
+
+export const oneSelection: Precondition<Selecting> = {
+  name: 'one-selection',
+  requires: 'Exactly one of key, prefix and namespace is given.',
+  inputs: ['key', 'prefix', 'namespace'],
+  check: async (asked) => (isOne(asked) ? yes : no(nameOne)),
+}
+
+/** Throws `RefusedError`. */
+export function selectionOf(asked: Selecting): KeySelection {
   const { key, prefix, namespace } = asked
-  if ([key, prefix, namespace].filter(Boolean).length !== 1)
-    throw new InputError('Name exactly one of key, prefix and namespace.')
+  if (!isOne(asked)) throw new RefusedError(nameOne, { precondition: 'one-selection' })
   const bytes = Buffer.from(key || prefix || `${registry}namespaces/${namespace}`)
   if (key !== '')
     return { text: `the key ${JSON.stringify(key)}`, range: { key: bytes }, has: (one) => one.equals(bytes) }

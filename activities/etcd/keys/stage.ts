@@ -10,9 +10,9 @@ import { revisionOf } from '../changes/chain.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { type Keyspace, noLease } from '../client/keyspace.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
-import { changesOf } from '../restore/changes-apply.ts'
+import { changesDecryptable, changesOf } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
-import { isTerminating, type KeySelection, selectionInputs, selectionOf } from './selection.ts'
+import { isTerminating, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
 import { keyNames, mostKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
 
 const input = z.strictObject({
@@ -54,7 +54,7 @@ export const keysStage = defineAction({
   }),
   example: { cluster: 'demo', host: 'host-4', prefix: 'config/', point: { ...noPoint, revision: 1200 } },
   timeoutMs: scratchLimitMs,
-  preconditions: [loginReadable],
+  preconditions: [oneSelection, loginReadable, changesDecryptable],
   run: async (asked, context) => {
     const selection = selectionOf(asked)
     const live = (await servingEndpoint(context, asked.cluster)).keyspace(context.signal)

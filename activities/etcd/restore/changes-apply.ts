@@ -1,10 +1,12 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
+import { decryption } from '../backup/age.ts'
 import { loginReadable } from '../backup/etcdctl-access.ts'
 import { filesAt, hostFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
@@ -36,6 +38,18 @@ const input = z.strictObject({
 })
 
 type Applying = z.output<typeof input>
+
+export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'>> = {
+  name: 'snapshot-decryptable',
+  requires: 'If the backups are encrypted, the inventory has their identity.',
+  inputs: ['cluster', 'point'],
+  check: async ({ cluster: name, point }, { inventory }) => {
+    const cluster = clusterNamed(inventory, name)
+    if (point.changesPath === '' || cluster.backup?.recipients.length === 0) return yes
+    const read = await attempt(() => decryption(cluster, point.changesPath))
+    return 'why' in read ? no(read.why) : yes
+  },
+}
 
 export const changesApply = defineAction({
   name: 'changes.apply',
@@ -73,7 +87,7 @@ export const changesApply = defineAction({
   },
   complete: (given) => ({ refusesLogin: false, problems: [], notCompared: [], ...given }),
   timeoutMs: scratchLimitMs,
-  preconditions: [loginReadable, programsInstalled, roomForScratch],
+  preconditions: [loginReadable, changesDecryptable, programsInstalled, roomForScratch],
   probe: async (asked, context) => {
     const files = hostFiles(context.host(asked.host), context.signal)
     const path = resultOf(asked, context)
