@@ -24,19 +24,38 @@ export interface SeatFacts {
 /** The hosts of members by member name. Overrides the inventory. */
 export type Seating = Readonly<Record<string, string>>
 
-/** Asks all members of a cluster in parallel. Returns the errors of members instead of throwing them. */
+export interface SweepOptions extends CallOptions {
+  /** Waits for every read through the quorum, also where it cannot succeed. */
+  readonly patient?: boolean
+}
+
+/**
+ * Asks all members of a cluster in parallel. Returns the errors of members instead of throwing them. etcd holds a read
+ * through the quorum until its deadline. It is not waited for on a member without a leader, once the hosts of most members
+ * have said that nothing listens there.
+ */
 export function sweep(
   cluster: Cluster,
   etcd: EtcdCluster,
   at: Seating = {},
-  options: CallOptions = {},
+  { patient = false, ...options }: SweepOptions = {},
 ): Promise<readonly SeatFacts[]> {
-  const seats = Object.entries(seatsOf(cluster, at))
+  const seats = Object.entries(seatsOf(cluster, at)).map(([member, host]) => {
+    const endpoint = etcd.endpoint(host)
+    return { member, endpoint, status: endpoint.status(options) }
+  })
+  const mostAreDown = new Promise<void>((resolve) => {
+    let down = 0
+    for (const { status } of patient ? [] : seats)
+      status.catch((error: unknown) => {
+        if (error instanceof EtcdError && error.silence === 'refused' && 2 * ++down > seats.length) resolve()
+      })
+  })
   return Promise.all(
-    seats.map(async ([member, host]) => {
+    seats.map(async (seat) => {
       const [facts, version] = await Promise.all([
-        askSeat(member, etcd.endpoint(host), options),
-        etcd.endpoint(host).clusterVersion(options),
+        askSeat(seat, mostAreDown, options),
+        seat.endpoint.clusterVersion(options),
       ])
       return { ...facts, ...(version !== undefined && { clusterVersion: version }) }
     }),
@@ -70,17 +89,36 @@ export function seatsOf(cluster: Cluster, at: Seating): Seating {
   return Object.fromEntries(Object.entries({ ...cluster.members, ...at }).filter(([, host]) => host !== ''))
 }
 
-async function askSeat(member: string, endpoint: EtcdEndpoint, options: CallOptions): Promise<SeatFacts> {
+interface AskedSeat {
+  readonly member: string
+  readonly endpoint: EtcdEndpoint
+  readonly status: Promise<EndpointStatus>
+}
+
+async function askSeat(
+  seat: AskedSeat,
+  mostAreDown: Promise<void>,
+  options: CallOptions,
+): Promise<SeatFacts> {
+  const { member, endpoint } = seat
+  const { host, url } = endpoint
+  const inVain = new Promise<never>((_resolve, reject) => {
+    const noLeader = () => new EtcdError({ call: 'Status', host, url, words: 'etcdserver: no leader' })
+    Promise.all([seat.status, mostAreDown]).then(
+      ([{ leader }]) => leader === '0' && reject(noLeader()),
+      () => undefined,
+    )
+  })
   const [status, membership, read] = await Promise.allSettled([
-    endpoint.status(options),
-    membershipOf(endpoint, options),
-    endpoint.readThroughQuorum(options),
+    seat.status,
+    membershipOf(endpoint, inVain, options),
+    Promise.race([endpoint.readThroughQuorum(options), inVain]),
   ])
   const failure = [status, read, membership].map(etcdFailure).find((error) => error !== undefined)
   return {
     member,
-    host: endpoint.host,
-    url: endpoint.url,
+    host,
+    url,
     linearizable: membership.status === 'fulfilled' && membership.value.linearizable,
     reads: read.status === 'fulfilled',
     ...(status.status === 'fulfilled' && { status: status.value }),
@@ -90,9 +128,9 @@ async function askSeat(member: string, endpoint: EtcdEndpoint, options: CallOpti
 }
 
 /** Reads the membership through the quorum, or else the one that the member itself knows. */
-async function membershipOf(endpoint: EtcdEndpoint, options: CallOptions) {
+async function membershipOf(endpoint: EtcdEndpoint, inVain: Promise<never>, options: CallOptions) {
   try {
-    return { linearizable: true, membership: await endpoint.members(true, options) }
+    return { linearizable: true, membership: await Promise.race([endpoint.members(true, options), inVain]) }
   } catch (error) {
     if (!(error instanceof EtcdError) || error.code === 'unreachable') throw error
     return { linearizable: false, membership: await endpoint.members(false, options) }

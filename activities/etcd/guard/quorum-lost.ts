@@ -42,7 +42,7 @@ export async function guardQuorumLost(context: ActionContext, name: string): Pro
   const { lost, why, recoverable } = await twiceIfUnknown(context, async () => {
     const untilMs = Date.now() + staleLeaderMs
     for (;;) {
-      const seats = await sweepVoters(context, cluster)
+      const seats = await sweepVoters(context, cluster, { patient: true })
       const own = await Promise.all(seats.map((seat) => isOwn(context, cluster, seat)))
       const others = seats.filter((_, at) => !own[at])
       if (!mayHaveStaleLeader(others) || Date.now() > untilMs) return examineSeats(context, cluster, others)
@@ -77,7 +77,7 @@ export function examineQuorum(
   seats?: readonly SeatFacts[],
 ): Promise<QuorumVerdict> {
   return twiceIfUnknown(context, async (first) =>
-    examineSeats(context, cluster, await sweepVoters(context, cluster, first ? seats : undefined)),
+    examineSeats(context, cluster, await sweepVoters(context, cluster, { asked: first ? seats : undefined })),
   )
 }
 
@@ -96,10 +96,13 @@ async function twiceIfUnknown(
 async function sweepVoters(
   context: ActionContext,
   cluster: Cluster,
-  asked?: readonly SeatFacts[],
+  {
+    asked,
+    patient = false,
+  }: { readonly asked?: readonly SeatFacts[] | undefined; readonly patient?: boolean },
 ): Promise<readonly SeatFacts[]> {
   const ask = (members: Cluster['members']) =>
-    sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal })
+    sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal, patient })
   const seats = asked ?? (await ask(cluster.members))
   const more = votersOf(seats).flatMap((voter) => {
     const host = hostOfPeer(cluster, voter)

@@ -209,7 +209,7 @@ async function lookAtMembers(context: ActionContext, cluster: Cluster, hash: boo
   }
 }
 
-/** Inspects the cluster. Repeats that for a few seconds without a leader, because an election is not a lost quorum. */
+/** Inspects the cluster. Repeats that while most members answer without a leader: an election is not a lost quorum. */
 async function ledLook(context: ActionContext, cluster: Cluster, hash: boolean): Promise<Inspection> {
   const look = () =>
     inspectCluster(cluster, context.cluster(cluster.name), {
@@ -218,7 +218,8 @@ async function ledLook(context: ActionContext, cluster: Cluster, hash: boolean):
       signal: context.signal,
     })
   let seen = await look()
-  for (let again = 0; seen.leader === '' && again < 3; again++) {
+  const mayElect = () => 2 * seen.members.filter(({ reachable }) => reachable).length > seen.voters
+  for (let again = 0; seen.leader === '' && mayElect() && again < 3; again++) {
     await sleep(1000, undefined, { signal: context.signal })
     seen = await look()
   }
