@@ -4,7 +4,7 @@ import type { RunMemo } from '../workflows/contract/run-api.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan.ts'
 import { type TemporalConnection, requireWorker } from './connection.ts'
 import { Rejected } from './errors.ts'
-import { newRunId } from './run-id.ts'
+import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 export interface PlanOptions {

@@ -1,6 +1,7 @@
+import { newRunId } from '../dsl/program/run-id.ts'
 import { describe, expect, test } from '@jest/globals'
 import { Rejected } from './errors.ts'
-import { newRunId, pickRun } from './run-id.ts'
+import { pickRun } from './run-id.ts'
 
 describe('a new run id', () => {
   test('names the runbook and the cluster, and ends in letters of its own', () => {

@@ -1,21 +1,11 @@
-import { createHash, randomInt } from 'node:crypto'
+import { createHash } from 'node:crypto'
+import { runIdFrom } from '../dsl/program/run-id.ts'
 import { listed } from '../dsl/util/near.ts'
 import { Rejected } from './errors.ts'
 
-/** Creates a readable ID such as `etcd-migrate-node-demo-kfwtz`. */
-export function newRunId(runbook: string, cluster: string | undefined): string {
-  const letters = Array.from({ length: 5 }, () => LETTERS[randomInt(LETTERS.length)]).join('')
-  return named(runbook, cluster, letters)
-}
-
 /** Derives the ID from a key, so that a repeated request starts only one run. */
-export function runIdOf(runbook: string, cluster: string | undefined, key: string): string {
-  const digits = createHash('sha256').update(key).digest().subarray(0, 8)
-  return named(runbook, cluster, Array.from(digits, (digit) => LETTERS[digit % LETTERS.length]).join(''))
-}
-
-const named = (runbook: string, cluster: string | undefined, letters: string): string =>
-  [runbook, ...(cluster === undefined ? [] : [cluster]), letters].join('-')
+export const runIdOf = (runbook: string, cluster: string | undefined, key: string): string =>
+  runIdFrom(runbook, cluster, createHash('sha256').update(key).digest().subarray(0, 8))
 
 /**
  * Finds a run by its ID or a unique part of it. Open runs take precedence over closed ones. Without `text`, returns the only open
@@ -35,9 +25,6 @@ export interface Candidate {
   readonly id: string
   readonly open: boolean
 }
-
-/** No vowels, so that no words appear, and no letters that look alike. */
-const LETTERS = 'bcdfghjkmnpqrstvwxz'
 
 function only(candidates: readonly Candidate[], none: string): string {
   const [first, ...others] = candidates

@@ -5,6 +5,7 @@ import { type Availability, availabilityIn } from '../dsl/inventory/availability
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import { withoutHelpers } from '../dsl/pages/run-page.ts'
+import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
@@ -31,6 +32,8 @@ export interface RunSummary {
   readonly cluster?: string
   /** The label of the lock, for a run without a cluster. */
   readonly lock?: string
+  /** The first incident of the fault that the run belongs to. */
+  readonly thread?: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly link?: string
 }
@@ -100,7 +103,11 @@ export async function findRunToWatch(connection: TemporalConnection, text?: stri
 /** Finds a run like `pickRun`. Also finds an exact ID that Temporal does not list yet. */
 export async function findRun(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined && (await summarizeRun(connection, text)) !== undefined) return text
-  return pickRun(text, await listRuns(connection, { limit: 200 }))
+  const runs = await listRuns(connection, { limit: 200 })
+  // An incident only waits for the run that it has started.
+  const isBehindItsRun = ({ id, runbook, thread }: RunSummary): boolean =>
+    runbook === incidentWorkflow && runs.some((one) => one.open && one.id !== id && one.thread === thread)
+  return pickRun(text, text === undefined ? runs.filter((run) => !isBehindItsRun(run)) : runs)
 }
 
 /**
@@ -234,6 +241,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     ...(typeof by === 'string' ? { by } : {}),
     ...(cluster !== undefined && { cluster }),
     ...(typeof memo?.['lock'] === 'string' && { lock: memo['lock'] }),
+    ...(typeof memo?.['thread'] === 'string' && { thread: memo['thread'] }),
     ...(phase !== undefined && { phase }),
     ...(status.name === 'TERMINATED' && { terminated: true }),
   }

@@ -1,6 +1,6 @@
 import type { FleetRequest, RunMemo } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, requireWorker } from './connection.ts'
-import { newRunId } from './run-id.ts'
+import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 /** Starts a fleet and returns its ID. People watch, pause and cancel it like a run. Throws `Unreachable`. */

@@ -2,7 +2,8 @@ import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, requireWorker } from './connection.ts'
-import { newRunId, runIdOf } from './run-id.ts'
+import { newRunId } from '../dsl/program/run-id.ts'
+import { runIdOf } from './run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
 export interface StartRequest {

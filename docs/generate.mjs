@@ -15,8 +15,14 @@ const { printProblems } = await import('../dist/dsl/yaml/print.js')
 const { functionsPage } = await import('../dist/dsl/pages/functions-page.js')
 const { referencePages } = await import('../dist/dsl/pages/reference.js')
 const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks.js')
-const { actionJsonSchema, inventoryJsonSchema, kindJsonSchema, policyJsonSchema, runbookJsonSchema } =
-  await import('../dist/dsl/pages/json-schema.js')
+const {
+  actionJsonSchema,
+  alertRulesJsonSchema,
+  inventoryJsonSchema,
+  kindJsonSchema,
+  policyJsonSchema,
+  runbookJsonSchema,
+} = await import('../dist/dsl/pages/json-schema.js')
 const { testJsonSchema } = await import('../dist/runbook-tests/test-json-schema.js')
 
 const runbooks = await findRunbooks([ownRunbooks()], catalogue)
@@ -49,6 +55,7 @@ const pages = {
   'action.schema.json': JSON.stringify(actionJsonSchema()),
   'kind.schema.json': JSON.stringify(kindJsonSchema()),
   'inventory.schema.json': JSON.stringify(inventoryJsonSchema()),
+  'alerts.schema.json': JSON.stringify(alertRulesJsonSchema()),
   'policy.schema.json': JSON.stringify(policyJsonSchema()),
 }
 

@@ -48,11 +48,12 @@ export async function provideForDeploying(say) {
     if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
 }
 
-/** Provides Prometheus and promtool, which only the campaign needs. */
+/** Provides Prometheus, promtool and Alertmanager, which only the campaign needs. */
 export async function providePrometheus(say) {
   const has = (program) => spawnSync(program, ['--version']).status === 0
   // Since Debian 13 each has a package of its own.
-  for (const program of ['prometheus', 'promtool']) if (!has(program)) await aptInstall(program, say)
+  for (const program of ['prometheus', 'promtool', 'prometheus-alertmanager'])
+    if (!has(program)) await aptInstall(program, say)
 }
 
 /** Provides the Matrix server for the chat tests. */

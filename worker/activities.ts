@@ -14,6 +14,7 @@ import { secrets } from '../activities/common/redact/secrets.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { Recovery } from '../dsl/inventory/recovery.ts'
 import { findOpening, type FoundOpening, type OpeningRequest } from '../dsl/expression/waited-time.ts'
+import type { CureFacts, IncidentLoadRequest } from '../workflows/contract/incident.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type {
   HostLocks,
@@ -49,6 +50,7 @@ import type {
 import { readPastDurations } from './durations.ts'
 import { runElsewhere } from './elsewhere.ts'
 import { attemptNumber } from './hand-back.ts'
+import { beginIncident, readCureFacts } from './incidents.ts'
 import { type AroundStep, withHooks } from './step-hooks.ts'
 import { findLockHolder, whyUnlocked } from './holder.ts'
 import { readHostLocks, readLockedHosts } from './host-locks.ts'
@@ -77,6 +79,8 @@ export interface OwnActivities {
   readonly 'quorate.opening': (request: OpeningRequest) => Promise<FoundOpening>
   readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
+  readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun>
+  readonly 'quorate.cure': (runbook: string) => Promise<CureFacts>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
   readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
   readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound>
@@ -102,6 +106,8 @@ export function createActivities(
     // The hash covers the loaded program, so nothing may be redacted. Programs with secrets are refused instead.
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
+    'quorate.incident': (request) => asInputFailure(() => beginIncident(request, options)),
+    'quorate.cure': (runbook) => asInputFailure(() => readCureFacts(runbook, options)),
     'quorate.notify': (request) => withRedaction(() => notify(request, options)),
     'quorate.opening': async (request) => findOpening(request),
     'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),

@@ -88,7 +88,7 @@ export async function beginFleet(request: FleetLoadRequest, options: BeginOption
 }
 
 /** Adds the person who started the run, the policy, and the settings of this worker. */
-async function withContext(
+export async function withContext(
   loaded: Loaded,
   { by, run, overrides }: Pick<LoadRequest, 'by' | 'run' | 'overrides'>,
   options: BeginOptions,

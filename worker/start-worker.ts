@@ -14,6 +14,7 @@ import { workerIdentity } from '../dsl/util/worker-identity.ts'
 import { secretPlaces, tooOpenRemedy, whyTooOpen } from './secret-files.ts'
 import { keepCatalogue } from './keep-catalogue.ts'
 import { createActivities } from './activities.ts'
+import { loadAlertRules } from './alert-rules.ts'
 import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './channels.ts'
 import { startCollecting } from './collecting.ts'
@@ -31,6 +32,7 @@ import { loadOwn } from './own-actions.ts'
 import { ownRunbooks } from './runbooks.ts'
 import { searchAttributes } from './search-attributes.ts'
 import { serveOwn } from './serve-own.ts'
+import { Silences } from './silences.ts'
 import { answerWithin } from './answer-within.ts'
 import { handBack } from './hand-back.ts'
 import { temporalLogger, type WorkerLog } from './log.ts'
@@ -71,6 +73,7 @@ export async function startWorker(
   const say = (line: string): void => log('warn', line)
   const inventory = await loadInventory(configuration.inventory)
   policyWarnings(await loadPolicy(configuration.policy)).forEach(say)
+  await loadAlertRules(configuration.alerts)
   const places = secretPlaces(variables, inventory, await channelsOf(configuration))
   for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
   installRuntime(temporalLogger(log))
@@ -128,6 +131,8 @@ async function serve(
     : plain
   const client = new Client({ connection, namespace })
   const marks = new Marks(environment, ownLocks(client, taskQueue))
+  const { alerts: file } = configuration
+  const silences = file === undefined ? [] : [new Silences({ file, client, environment, say })]
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])
   const shared = {
@@ -173,7 +178,12 @@ async function serve(
           : undefined,
       marks,
       refuseOutdated,
-      hooks: [stopping.hook, logSteps(log), ...(watching ? [watching.steps] : [])],
+      hooks: [
+        stopping.hook,
+        logSteps(log),
+        ...(watching ? [watching.steps] : []),
+        ...silences.map(({ hook }) => hook),
+      ],
       policy: () => loadPolicy(configuration.policy),
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),
@@ -201,6 +211,7 @@ async function serve(
   const inventoryNow = () => environment.inventory()
   const keepers = [
     marks.keep(),
+    ...silences.map((one) => one.keep()),
     keepCatalogue({ ...shared, inventory: inventoryNow }),
     ...(configuration.continuousBackup
       ? [keepContinuousBackups({ client, taskQueue, heartbeatTimeoutMs, inventory: inventoryNow, say })]

@@ -103,7 +103,7 @@ function loadedIn(
   for (const event of events) {
     const completed = event.activityTaskCompletedEventAttributes
     const begun = completed && scheduled.find(({ eventId }) => eventId === String(completed.scheduledEventId))
-    if (begun?.name === 'quorate.load') {
+    if (begun?.name === 'quorate.load' || begun?.name === 'quorate.incident') {
       const run = firstOf(completed?.result)
       if (isLoaded(run)) return { run, atMs: timeOf(event) }
     }

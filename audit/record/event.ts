@@ -1,3 +1,4 @@
+import type { Alert } from '../../dsl/alerts/alert.ts'
 import type { Json } from '../../dsl/program/program.ts'
 
 /**
@@ -143,6 +144,7 @@ export interface RunBegan {
   }
   readonly policy?: Json
   readonly recovers?: true
+  readonly alerts?: readonly Alert[]
 }
 
 export type RunOutcome =

@@ -51,6 +51,8 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       by: 'the person who started the run',
       reason: 'the reason given',
       recovers: '`true` if the runbook may recover a cluster',
+      alerts:
+        'for an incident, the alerts that it began with: `name`, `instance`, `summary`, and `firedMs` and `receivedMs` in milliseconds since 1970',
       cluster: 'the cluster whose lock the run holds',
       lock: 'what a run without a cluster locks: `name`, or `hosts` with their `clusters`',
       policy: 'the policy at the start of the run: who may decide',

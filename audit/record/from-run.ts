@@ -17,7 +17,7 @@ export interface RunStart {
   readonly whose: RunRef
   readonly loaded: Pick<
     LoadedRun,
-    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock'
+    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock' | 'alerts'
   >
   /** Digest of the blob with `programText`. */
   readonly program: string
@@ -54,6 +54,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       ...(loaded.lock && { lock }),
       ...(policy !== undefined && { policy: asJson(policy) }),
       ...(loaded.recovers && { recovers: true }),
+      ...(loaded.alerts && { alerts: loaded.alerts }),
     },
   }
 }

@@ -6,6 +6,7 @@ import { answerOf, type RunFacts } from './answer.ts'
 import { attemptsCollector, type Limits, momentOf, selectSteps } from './attempts.ts'
 import { commandLine, commandText, compact } from './lines.ts'
 import { clusterCollector, nowText } from './cluster.ts'
+import { incidentCollector } from './incident.ts'
 import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Unfinished } from './model.ts'
 import { peopleCollector } from './people.ts'
 import { RecoveryCollector, withOutage } from './recovery.ts'
@@ -44,6 +45,7 @@ export function reportBuilder(limits: Limits = everything) {
   const people = peopleCollector()
   const cluster = clusterCollector()
   const recovering = new RecoveryCollector()
+  const incident = incidentCollector()
   const guards: GuardReport[] = []
   const bypassed: Bypassed[] = []
   const repeated: Repeated[] = []
@@ -59,6 +61,7 @@ export function reportBuilder(limits: Limits = everything) {
     facts.lastMs = Math.max(facts.lastMs, atMs)
     attempts.add(event)
     recovering.add(event)
+    incident.add(event)
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the collectors above have the rest
     switch (event.name) {
       case 'run.began':
@@ -129,6 +132,7 @@ export function reportBuilder(limits: Limits = everything) {
         v: 1,
         answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, recovery),
         recovery,
+        incident: incident.times(),
         troubles: troublesOf(all, decisions, facts.ended?.outcome),
         steps,
         stepsLeftOut: all.length - steps.length,

@@ -14,6 +14,8 @@ export interface Report {
   readonly answer: RunSummaryFacts
   /** Set if the run found the quorum lost. */
   readonly recovery?: Recovery | undefined
+  /** Set for an incident. */
+  readonly incident?: IncidentTimes | undefined
   /** Failed attempts in their order, but the failure that ended the run comes first. */
   readonly troubles: readonly Trouble[]
   /** The steps in the order they started. */
@@ -34,6 +36,17 @@ export interface Report {
   readonly history?: EventData['history.copied'] | undefined
   readonly counts: { readonly events: number; readonly commands: number; readonly etcdCalls: number }
   readonly verification?: Verification | undefined
+}
+
+/** The first time of each kind. `firedMs` is by the clock of the alert's sender. */
+export interface IncidentTimes {
+  readonly firedMs: number
+  readonly receivedMs: number
+  readonly diagnosedMs?: number
+  readonly askedMs?: number
+  readonly consentMs?: number
+  /** The time of the last diagnosis, if that found the cluster healthy. */
+  readonly healthyMs?: number
 }
 
 export interface RunSummaryFacts extends Partial<RunBegan> {

@@ -16,6 +16,7 @@ import {
   type Text,
   time,
 } from './content.ts'
+import { incidentFacts } from './incident.ts'
 import type { AnswerOfPerson, Report } from './model.ts'
 import { lasted } from './times.ts'
 import { gapText, outcomeLabel, verificationLabel } from './words.ts'
@@ -59,7 +60,8 @@ export function summarySection(report: Report): Section {
   }
 }
 
-function factsOf({ answer, cluster, recovery }: Report): readonly (readonly [string, Text])[] {
+function factsOf({ answer, cluster, recovery, incident }: Report): readonly (readonly [string, Text])[] {
+  if (incident) return incidentFacts(incident, answer)
   if ([answer.cluster, answer.availability, cluster, recovery].every((one) => one === undefined))
     return [['Losses', items(answer.lost)]]
   if (recovery === undefined)

@@ -1,6 +1,7 @@
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { clusterToAllow } from '../../dsl/policy/chat-policy.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describeRun, listRuns, type RunSummary } from '../../client/run.ts'
+import { describeRun, listRuns, type RunSnapshot, type RunSummary } from '../../client/run.ts'
 import { fits } from '../../dsl/util/wildcard.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
@@ -66,21 +67,33 @@ async function announce(
   if (run.open && (run.status?.run.hash ?? '') === '') return
   if (!(await isNews(gateway, run))) return run.open ? undefined : follower.shown(run)
   const key = `${run.id}/announce/${run.status?.run.key ?? run.startedMs}`
+  const place = { room, ...(run.thread !== undefined && { topic: run.thread }) }
+  // The question of an incident says all, so it needs no status above it.
+  if (run.open && run.runbook === incidentWorkflow) return follower.follow({ run: run.id, place })
   if (run.open) {
     const message = runMessage(run)
-    const status = await messenger.post(key, { room }, message, 'news')
-    return follower.follow({ run: run.id, status, place: { room, thread: status } }, message)
+    const status = await messenger.post(key, place, message, 'news')
+    return follower.follow(
+      { run: run.id, status, place: place.topic ? place : { room, thread: status } },
+      message,
+    )
   }
-  await messenger.post(key, { room }, endMessage(run, auditUrl, await findDeciders(gateway, run)), 'news')
+  await messenger.post(key, place, endMessage(run, auditUrl, await findDeciders(gateway, run)), 'news')
   follower.shown(run)
 }
 
-async function isNews({ files }: GatewayParts, run: RunSummary): Promise<boolean> {
+async function isNews(
+  { files }: GatewayParts,
+  run: RunSummary & Pick<RunSnapshot, 'ending'>,
+): Promise<boolean> {
   const { phase, runbook, by = '' } = run
   const cluster = clusterToAllow(run)
   const grants = Object.values((await files.policy()).chat ?? {}).filter(({ may }) => may.includes('look'))
   if (!grants.some(({ clusters }) => cluster === undefined || clusters.some((one) => fits(one, cluster))))
     return false
   if (phase !== undefined && ['waiting', 'failed', 'aborted', 'rolledBack'].includes(phase)) return true
+  if (runbook === incidentWorkflow)
+    return run.ending?.phase !== 'done' || run.ending.result.outputs['repeats'] !== true
+  if (run.thread !== undefined) return true
   return !by.startsWith('schedule ') && (await files.programs()).get(runbook)?.effect !== 'read'
 }

@@ -15,6 +15,8 @@ export interface Collections {
   readonly followed: FollowedRun
   /** The times at which runs ended whose end was shown, by run. */
   readonly shown: number
+  /** The ids of the threads of topics, by room and topic. */
+  readonly topic: string
 }
 
 /** A request to run or plan a runbook. */
@@ -64,8 +66,8 @@ export interface FollowedRun {
   readonly run: string
   /** The thread that shows the run. */
   readonly place: ChatPlace
-  /** The id of the message that shows the run's status. */
-  readonly status: string
+  /** The id of the message that shows the run's status. An incident has none. */
+  readonly status?: string
   /** The account that is mentioned when the run fails. */
   readonly account?: string
   /** The run only reads: its result replaces the status message, in place of a new message. */

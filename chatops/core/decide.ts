@@ -1,4 +1,4 @@
-import { clusterToAllow } from '../../dsl/policy/chat-policy.ts'
+import { abilitiesFor, clusterToAllow } from '../../dsl/policy/chat-policy.ts'
 import { createHash } from 'node:crypto'
 import { withIdentity } from '../../client/connection.ts'
 import { cancelRun, decide } from '../../client/decide.ts'
@@ -99,9 +99,17 @@ export async function findAllowedRun(
     connection,
     await findRun(connection, named ?? follower.runIn(caller.event.place)),
   )
+  return (await checkAllowedOn(gateway, caller, ability, run)) ? run : undefined
+}
+
+function checkAllowedOn(
+  gateway: Gateway,
+  caller: Caller,
+  ability: ChatAbility,
+  run: RunSnapshot,
+): Promise<boolean> {
   const cluster = clusterToAllow(run)
-  const clusters = cluster === undefined ? [] : [cluster]
-  return (await checkAllowed(gateway, caller, ability, clusters)) ? run : undefined
+  return checkAllowed(gateway, caller, ability, cluster === undefined ? [] : [cluster])
 }
 
 interface Decision {
@@ -121,6 +129,8 @@ async function answerQuestion(
   question: PostedQuestion | undefined,
 ): Promise<void> {
   const { event } = caller
+  for (const ability of abilitiesFor(run.runbook, decision))
+    if (!(await checkAllowedOn(gateway, caller, ability, run))) return
   if (question !== undefined && event.atMs - question.shownMs <= gateway.answerWithinMs) {
     const { step, ask, hash } = question
     return send(gateway, caller, { run, decision, argument: { ...argument, step, ask, hash } })

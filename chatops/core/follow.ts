@@ -6,7 +6,7 @@ import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
 import { findDeciders } from './mentions.ts'
 import { updateQuestions } from './questions.ts'
 import type { Message } from '../message/message.ts'
-import { endMessage, runMessage } from '../message/run-message.ts'
+import { diagnosisMessage, endMessage, runMessage } from '../message/run-message.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /**
@@ -57,7 +57,8 @@ export class Follower {
   runIn(place: ChatPlace): string | undefined {
     if (place.thread === undefined) return undefined
     const runs = this.#gateway.followedRuns.all()
-    return runs.findLast(({ value }) => isSamePlace(value.place, place))?.value.run
+    return runs.findLast(({ value }) => isSamePlace(this.#gateway.messenger.locate(value.place), place))
+      ?.value.run
   }
 
   /** Continues with the runs that an earlier process followed. */
@@ -104,15 +105,23 @@ export class Follower {
       const message = runMessage(run)
       const text = JSON.stringify(message)
       // Not awaited, so that the progress does not delay a question.
-      if (text !== shown && run.open && !(looks && Date.now() - run.startedMs < QUICK_LOOK_MS))
+      if (
+        status !== undefined &&
+        text !== shown &&
+        run.open &&
+        !(looks && Date.now() - run.startedMs < QUICK_LOOK_MS)
+      )
         messenger.edit(place, status, message, 'status').catch(() => undefined)
       shown = text
+      const ahead = status === undefined ? diagnosisMessage(run) : undefined
+      if (ahead) await messenger.post(`${id}/diagnosis/${placeKey(place)}`, place, ahead, 'news')
       await updateQuestions(this.#gateway, run, place)
       if (run.open) continue
       const mention = account === undefined ? await findDeciders(this.#gateway, run) : [account]
       const end = endMessage(run, auditUrl, mention)
       if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, 'news')
-      await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')
+      if (status !== undefined)
+        await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')
       this.shown(run)
       followedRuns.drop(key)
     }

@@ -1,5 +1,5 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { clusterToAllow, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
+import { abilitiesFor, clusterToAllow, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
 import { mayDecide } from '../../dsl/policy/deciders.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 
@@ -20,7 +20,10 @@ export async function findDeciders(
     .all()
     .filter(
       ({ account, operator }) =>
-        account.startsWith(prefix) && whyNotInChat(policy, operator, 'decide', cluster) === undefined,
+        account.startsWith(prefix) &&
+        abilitiesFor(run.runbook, first).every(
+          (ability) => whyNotInChat(policy, operator, ability, cluster) === undefined,
+        ),
     )
     .filter(({ operator }) => mayDecide(operator, first && deciders[first]))
     .map(({ account }) => account.slice(prefix.length))

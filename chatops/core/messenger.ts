@@ -18,6 +18,8 @@ export interface MessengerOptions {
   readonly rate?: Rate | undefined
 }
 
+const TOPIC_KEPT_MS = 30 * 24 * 60 * 60_000
+
 /**
  * Posts and edits messages within the platform's rate. Retries each request by itself while the platform is unavailable.
  * Rejects when the signal aborts.
@@ -26,6 +28,8 @@ export class Messenger {
   readonly #options: MessengerOptions
   readonly #pacer: Pacer
   readonly #posting = new Map<string, Promise<string>>()
+  /** The first messages of topics, while they are being posted. */
+  readonly #beginning = new Map<string, Promise<string>>()
   readonly #edits = new Map<string, Edits>()
   readonly #choices = new Map<string, Choices>()
 
@@ -38,9 +42,18 @@ export class Messenger {
   post(key: string, place: ChatPlace, message: Message, urgency: Urgency = 'answer'): Promise<string> {
     const pending =
       this.#posting.get(key) ??
-      this.#postOnce(key, place, message, urgency).finally(() => this.#posting.delete(key))
+      this.#postIn(place, (at) => this.#postOnce(key, at, message, urgency)).finally(() =>
+        this.#posting.delete(key),
+      )
     this.#posting.set(key, pending)
     return pending
+  }
+
+  /** Returns the place with the thread of its topic, once that has begun. */
+  locate(place: ChatPlace): ChatPlace {
+    const { room, topic } = place
+    const thread = topic && this.#options.platformStore.kept('topic').get(`${room} ${topic}`)
+    return thread ? { room, thread } : place
   }
 
   /** Edits a message. Of several edits that wait only the last is sent. Resolves when this or a later one is. */
@@ -76,6 +89,23 @@ export class Messenger {
       if (!signal.aborted) log(`The choices of a message could not be changed: ${messageOf(error)}`)
     })
     remember(this.#choices, id, { words, ticket, changed })
+  }
+
+  async #postIn(place: ChatPlace, post: (at: ChatPlace) => Promise<string>): Promise<string> {
+    const { room, topic } = place
+    if (topic === undefined) return post(place)
+    const key = `${room} ${topic}`
+    while (this.#beginning.has(key)) await this.#beginning.get(key)?.catch(() => undefined)
+    const at = this.locate(place)
+    if (at.thread !== undefined) return post(at)
+    const first = post({ room })
+      .then((id) => {
+        this.#options.platformStore.kept('topic').put(key, id, Date.now() + TOPIC_KEPT_MS)
+        return id
+      })
+      .finally(() => this.#beginning.delete(key))
+    this.#beginning.set(key, first)
+    return first
   }
 
   async #postOnce(key: string, place: ChatPlace, message: Message, urgency: Urgency): Promise<string> {

@@ -54,6 +54,8 @@ export interface Posting {
 export interface ChatPlace {
   readonly room: string
   readonly thread?: string
+  /** Names a thread that may not exist yet. The first message that is posted here begins it. */
+  readonly topic?: string
 }
 
 export const isSamePlace = (one: ChatPlace, other: ChatPlace): boolean =>

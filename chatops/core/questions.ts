@@ -25,8 +25,8 @@ export async function updateQuestions(
   await remind(gateway, run, place)
 }
 
-export const isAskedIn = ({ questions }: GatewayParts, here: ChatPlace): boolean =>
-  questions.all().some(({ value }) => isHere(value.place, here))
+export const isAskedIn = ({ questions, messenger }: GatewayParts, here: ChatPlace): boolean =>
+  questions.all().some(({ value }) => isHere(messenger.locate(value.place), here))
 
 const keyOf = ({ id, status }: RunSnapshot, place: ChatPlace): string =>
   `${id}/ask/${status?.view.waiting?.ask ?? 0}/${placeKey(place)}`

@@ -1,6 +1,8 @@
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
+import { asText } from '../../dsl/expression/expression.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
@@ -47,6 +49,7 @@ export function endMessage(
 ): Message {
   const { ending, startedMs, endedMs = startedMs, availability, recovery } = run
   const outputs = ending?.phase === 'done' ? ending.result.outputs : undefined
+  if (outputs && run.runbook === incidentWorkflow) return incidentEnd(run, outputs, auditUrl)
   const { problems } = outputs ?? {}
   const found = Array.isArray(problems) ? problems.length : 0
   const sign = outputs === undefined ? '❌' : found > 0 ? '⚠️' : '✅'
@@ -66,6 +69,29 @@ export function endMessage(
       text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
     ),
     ...(outputs === undefined && mention.length > 0 && { mention }),
+  }
+}
+
+/** The diagnosis of an incident whose plan takes long. */
+export function diagnosisMessage(run: RunSnapshot): Message | undefined {
+  const { note } = run.status?.view.steps.find(({ status }) => status === 'running') ?? {}
+  return note === undefined || !run.open
+    ? undefined
+    : { lines: linesOf(title(`🔔 ${titleOf(run)}`), textLines(inChat(note))) }
+}
+
+function incidentEnd(
+  run: RunSnapshot,
+  { healthy, findings = [] }: Readonly<Record<string, Json>>,
+  auditUrl: string | undefined,
+): Message {
+  const [sign, state] = healthy === true ? ['✅', 'is healthy'] : ['⚠️', 'is not known to be healthy']
+  return {
+    lines: linesOf(
+      title(`${sign} ${run.status?.title ?? 'Alert'}: ${run.cluster ?? 'the cluster'} ${state}`),
+      textLines(inChat([findings].flat().map(asText).join('\n'))),
+      text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
+    ),
   }
 }
 

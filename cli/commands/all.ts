@@ -1,5 +1,6 @@
 import type { Command } from '../command.ts'
 import { actions } from './actions.ts'
+import { alerts } from './alerts.ts'
 import { auditCommands } from './audit/all.ts'
 import { backups } from './backups.ts'
 import { chatopsCommands } from './chatops/all.ts'
@@ -56,6 +57,7 @@ export const commands: readonly Command[] = [
   ...decisions.map((command) => orLocal('continues', command)),
   key,
   ...chatopsCommands,
+  alerts,
   ...auditCommands.map((command) => orLocal('lists', command)),
   orLocal('continues', cancel),
   backups,

@@ -49,7 +49,7 @@ interface Links {
 type Ui = NonNullable<TemporalConnection['ui']>
 
 async function toStart(ui: Ui, runbook: string, input: Readonly<Record<string, string>>): Promise<Links> {
-  const { newRunId } = await import('../../client/run-id.ts')
+  const { newRunId } = await import('../../dsl/program/run-id.ts')
   return { start: ui.start(runbook, newRunId(runbook, input['cluster'])), input }
 }
 

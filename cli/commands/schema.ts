@@ -19,6 +19,7 @@ const schemas: Readonly<Record<string, SchemaOf>> = {
   kind: async () => (await import('../../dsl/pages/json-schema.ts')).kindJsonSchema(),
   inventory: async () => (await import('../../dsl/pages/json-schema.ts')).inventoryJsonSchema(),
   policy: async () => (await import('../../dsl/pages/json-schema.ts')).policyJsonSchema(),
+  alerts: async () => (await import('../../dsl/pages/json-schema.ts')).alertRulesJsonSchema(),
 }
 const names = Object.keys(schemas)
 
@@ -26,7 +27,7 @@ export const schema: Command = {
   name: 'schema',
   usage: `[${names.join('|')}]`,
   summary:
-    'print the JSON Schema of runbooks, their tests, own actions and kinds, inventories or policies, for editors',
+    'print the JSON Schema of runbooks, their tests, own actions and kinds, inventories, policies or rules for alerts',
   details:
     'The schema of runbooks contains all actions, and the inputs of all runbooks that a runbook can call.',
   flags: {},

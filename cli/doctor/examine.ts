@@ -7,6 +7,7 @@ import { policyWarnings } from '../../dsl/policy/policy-warnings.ts'
 import { nearest } from '../../dsl/util/near.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { readChannels } from '../../worker/channels.ts'
+import { loadAlertRules } from '../../worker/alert-rules.ts'
 import { type Configuration, readConfiguration, settingNames } from '../../worker/configuration.ts'
 import { learnChannels, learnInventory, learnSettings } from '../../worker/known-secrets.ts'
 import { loadOwn } from '../../worker/own-actions.ts'
@@ -147,7 +148,13 @@ export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly Docto
   })
 }
 
-async function checkFiles({ policy, actions, runbooks }: Configuration): Promise<readonly DoctorFinding[]> {
+async function checkFiles({
+  policy,
+  alerts,
+  actions,
+  runbooks,
+}: Configuration): Promise<readonly DoctorFinding[]> {
+  await loadAlertRules(alerts)
   const own = await loadOwn(actions, catalogue)
   const lint = 'Correct the file. `quorate lint` checks it.'
   return [

@@ -1,3 +1,4 @@
+import { alertRulesSchema } from '../../dsl/alerts/rules.ts'
 import { inventorySchema } from '../../dsl/inventory/inventory-schema.ts'
 import { policySchema } from '../../dsl/policy/policy.ts'
 import { readYaml } from '../../dsl/yaml/read-yaml.ts'
@@ -7,7 +8,7 @@ import { runbookSchema } from '../../dsl/compile/runbook-schema.ts'
 import { testFileSchema } from '../../runbook-tests/test-schema.ts'
 import { testFile } from './test-files.ts'
 
-export type FileKind = 'runbook' | 'test' | 'action' | 'kind' | 'inventory' | 'policy'
+export type FileKind = 'runbook' | 'test' | 'action' | 'kind' | 'inventory' | 'policy' | 'alerts'
 
 const keys: Readonly<Record<FileKind, readonly string[]>> = {
   runbook: Object.keys(runbookSchema.shape),
@@ -16,16 +17,17 @@ const keys: Readonly<Record<FileKind, readonly string[]>> = {
   kind: Object.keys(ownKindSchema.shape),
   inventory: Object.keys(inventorySchema.shape),
   policy: Object.keys(policySchema.shape),
+  alerts: Object.keys(alertRulesSchema.shape),
 }
 
-const kinds: readonly FileKind[] = ['runbook', 'test', 'action', 'kind', 'inventory', 'policy']
+const kinds: readonly FileKind[] = ['runbook', 'test', 'action', 'kind', 'inventory', 'policy', 'alerts']
 
 /** Returns the kind of a file by its top-level keys, or by its name if the keys are ambiguous. */
 export function kindOf(file: string, text: string): FileKind {
   // Nearly all files have each key on its own line. A full parse would take as long as the whole check.
   const kind =
     kindWith(Array.from(text.matchAll(/^(\w+):/gm), ([, key = '']) => key)) ?? kindWith(keysIn(file, text))
-  return kind ?? (testFile.test(file) ? 'test' : 'runbook')
+  return kind ?? (testFile.test(file) ? 'test' : /^silences:/m.test(text) ? 'alerts' : 'runbook')
 }
 
 function keysIn(file: string, text: string): readonly string[] {

@@ -1,4 +1,5 @@
 import { readTextSync } from '../../activities/common/text-file.ts'
+import { readAlertRules } from '../../dsl/alerts/rules.ts'
 import { readOwnAction } from '../../dsl/compile/own-action.ts'
 import { readOwnKind } from '../../dsl/compile/own-kind.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
@@ -37,6 +38,7 @@ export async function lintFiles(
     action: readOwnAction,
     kind: (path, text) => readOwnKind(path, text, catalogue),
     policy: readPolicy,
+    alerts: readAlertRules,
   }
   const settings = files.flatMap(({ path, text, kind }): readonly Linted[] => {
     const read = readers[kind]?.(path, text)

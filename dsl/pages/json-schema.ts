@@ -5,6 +5,7 @@ import type { ActionSpec, Catalogue, JsonSchema } from '../program/action-spec.t
 import { callableSchema } from './callable-schema.ts'
 import { inventorySchema } from '../inventory/inventory-schema.ts'
 import { mapValues, recordOf } from '../util/json.ts'
+import { alertRulesSchema } from '../alerts/rules.ts'
 import { policySchema } from '../policy/policy.ts'
 import type { Program } from '../program/program.ts'
 import {
@@ -65,6 +66,10 @@ export function kindJsonSchema(): JsonSchema {
 
 export function policyJsonSchema(): JsonSchema {
   return { ...fromZod(policySchema), title: 'A Quorate policy' }
+}
+
+export function alertRulesJsonSchema(): JsonSchema {
+  return { ...fromZod(alertRulesSchema), title: 'The rules of Quorate for alerts' }
 }
 
 const byName = <Named extends { readonly name: string }>(all: readonly Named[]): readonly Named[] =>

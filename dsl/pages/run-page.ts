@@ -38,6 +38,7 @@ export const reportPage = (base: string, run: string): string =>
 export const withoutHelpers = [
   'quorateLock',
   'quorateActivity',
+  'quorateAlerts',
   'quorateCatalogue',
   'quorateContinuousBackup',
 ]

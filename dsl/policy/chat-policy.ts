@@ -1,3 +1,4 @@
+import { incidentWorkflow } from '../program/incident.ts'
 import { listed } from '../util/near.ts'
 import type { ChatAbility } from './chat-grant.ts'
 import { isAmong } from './person.ts'
@@ -12,6 +13,10 @@ export const clusterToAllow = (run: {
   readonly cluster?: string
   readonly lock?: string
 }): string | undefined => run.cluster ?? (run.lock === undefined ? undefined : outsideClusters)
+
+/** The permissions that a decision needs. The yes to an incident starts a run. */
+export const abilitiesFor = (runbook: string, decision: string | undefined): readonly ChatAbility[] =>
+  runbook === incidentWorkflow && decision === 'approve' ? ['decide', 'run'] : ['decide']
 
 /**
  * Explains why a person lacks a permission in chat rooms. Undefined if they have it. Without a `cluster`, the

@@ -6,7 +6,8 @@ import { openChatStore } from '../../chatops/core/store.ts'
 import { readEvidence } from '../../client/evidence.ts'
 import { describeRun, listRuns } from '../../client/run.ts'
 import { campaignTest } from '../support/breadth.ts'
-import { onceAnswered, startRun, until, whileWriting, whoIsWhere } from '../support/world.ts'
+import { membersNow, onceAnswered, startRun, until, whileWriting, whoIsWhere } from '../support/world.ts'
+import { firing, startReceiver } from '../support/alerts.ts'
 import type { BotMessage, Person, Stage } from './stage.ts'
 import { askOnly, type Bot, botOf, type ChatWorld, heardFrom, idsOf } from './world.ts'
 import { quorateProcess } from '../support/cli-process.ts'
@@ -155,7 +156,7 @@ export function chatSuite(
       expect(await openRuns()).toEqual([])
     }, 120_000)
 
-    procedureTest(
+    campaignTest(
       'a member moves after a plan and an approval by a second person, although the worker is killed',
       async () => {
         const world = worldOf()
@@ -309,6 +310,38 @@ export function chatSuite(
         await heardFrom(stage, /answered “3” by grace: it is enough/, { after })
         const evidence = await readEvidence(worldOf().connection, run.id)
         expect(evidence?.entries.at(-1)).toMatchObject({ value: '3', by: 'grace', signer: 'gateway' })
+      },
+      120_000,
+    )
+
+    procedureTest(
+      'an alert brings its diagnosis and its plan, and one click brings the member back',
+      async () => {
+        const world = worldOf()
+        const receiver = await startReceiver(world)
+        try {
+          const after = await idsOf(stage)
+          await world.lab.kill(Object.values(whoIsWhere(world).hosts)[2] ?? '')
+          const down = firing({ alertname: 'etcdMembersDown', cluster: 'demo' }, '**@room** <b>down</b>')
+          await Promise.all([receiver.send(down), receiver.send(down)])
+          const proposal = await heardFrom(stage, /^✋ etcdMembersDown on demo: run etcd-start-members\?/, {
+            after,
+            offers: 'approve',
+          })
+          expect(proposal.text).toMatch(
+            /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*2 of 3.*Plan: Start members.*start etcd on/s,
+          )
+          await grace?.choose(proposal.id, 'approve')
+          await heardFrom(stage, /^✅ Alert etcdMembersDown: demo is healthy/, { after })
+          const ofAlert = (await stage.said()).filter(({ text }) =>
+            /etcdMembersDown|Start members/.test(text),
+          )
+          expect(new Set(ofAlert.map(({ id, thread = id }) => thread)).size).toBe(1)
+          expect(ofAlert.filter(({ text }) => text.startsWith('✋'))).toHaveLength(1)
+          expect(await membersNow(world)).toHaveLength(3)
+        } finally {
+          await receiver.stop()
+        }
       },
       120_000,
     )

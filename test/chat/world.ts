@@ -1,7 +1,14 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { openSigningKey } from '../../client/signing.ts'
-import { type ServerProcess, serverProcess, startWorld, until, type World } from '../support/world.ts'
+import {
+  type ServerProcess,
+  serverProcess,
+  startWorld,
+  until,
+  type World,
+  type WorldOptions,
+} from '../support/world.ts'
 import type { BotMessage, Stage } from './stage.ts'
 
 const root = resolve(__dirname, '../..')
@@ -67,7 +74,7 @@ export interface ChatWorld extends World {
 }
 
 /** Starts a cluster and a worker whose policy accepts decisions that the gateway or grace has signed. */
-export async function startChatWorld(): Promise<ChatWorld> {
+export async function startChatWorld({ settings, ...options }: WorldOptions = {}): Promise<ChatWorld> {
   const directory = join(root, '.quorate', `chat-${process.pid}`)
   mkdirSync(join(directory, 'runbooks'), { recursive: true })
   const policy = join(directory, 'policy.yaml')
@@ -88,7 +95,8 @@ chat:
 `,
   )
   const world = await startWorld({
-    settings: { QUORATE_RUNBOOKS: join(directory, 'runbooks'), QUORATE_POLICY: policy },
+    ...options,
+    settings: { QUORATE_RUNBOOKS: join(directory, 'runbooks'), QUORATE_POLICY: policy, ...settings },
   })
   return {
     ...world,

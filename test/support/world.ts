@@ -46,6 +46,8 @@ export interface WorldOptions {
   readonly members?: number
   /** Bytes that are written into the database at the start, so that a copy takes longer. */
   readonly ballastBytes?: number
+  /** Additional environment variables of etcd. */
+  readonly etcdSettings?: Readonly<Record<string, string>>
   /** Additional environment variables of the worker and of `quorate` commands. */
   readonly settings?: Readonly<Record<string, string>>
 }
@@ -61,7 +63,13 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   try {
     const finder = createBinaryFinder()
     const [etcd, temporalBinary] = [await finder.etcd(version), await finder.temporal()]
-    const lab = await startProcessLab({ directory: join(directory, 'lab'), programs: etcd, members, spares })
+    const lab = await startProcessLab({
+      directory: join(directory, 'lab'),
+      programs: etcd,
+      members,
+      spares,
+      environment: options.etcdSettings ?? {},
+    })
     closers.push(() => lab.stop())
     const temporal = await startTemporal({
       binary: temporalBinary.path,

@@ -62,7 +62,7 @@ export interface DecisionEntry {
   readonly ask?: number
   /** The step, question and program that the update named. */
   readonly named?: { readonly step?: string; readonly ask?: number; readonly hash?: string }
-  /** The id of the update in Temporal's history. "" if the chat bot refused the decision itself. */
+  /** The id of the update in Temporal's history. "" if the chat bot refused it, or an incident passed it on. */
   readonly update: string
 }
 

@@ -1,3 +1,4 @@
+import type { Alert } from '../../dsl/alerts/alert.ts'
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
@@ -6,7 +7,7 @@ import type { Policy } from '../../dsl/policy/policy.ts'
 import type { LockAddress, RunLock } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
-import type { EvidenceEntry } from './evidence-entry.ts'
+import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
 import type { GateCall, OverrideUsed, RunIdentity, RunState, RunView, UpdateName } from './ports.ts'
 import type { Announcing } from './notices.ts'
 import type { Fingerprint } from './plan.ts'
@@ -149,6 +150,18 @@ export interface RunMemo {
   readonly fleet?: string
   /** The sha256 of the expected program, in hex. The run is refused if the runbook has changed. */
   readonly hash?: string
+  /** The ID of the first incident of a fault. A chat room shows everything with the same one in one thread. */
+  readonly thread?: string
+  /** Counts only if that incident has started the run. */
+  readonly consent?: Consent
+}
+
+/** The yes to a proposal that has shown the first question of its run. */
+export interface Consent {
+  readonly incident: string
+  readonly step: string
+  readonly message: string
+  readonly author: Pick<DecisionEntry, 'by' | 'comment' | 'door' | 'identity' | 'signer'>
 }
 
 /** The input of a fleet. */
@@ -306,6 +319,8 @@ export interface LoadedRun {
   readonly lock?: RunLock & { readonly digest: string }
   /** Set if a step names something that does not exist, or that the lock does not cover. The run ends at once. */
   readonly refusal?: StartRefusal
+  /** The alerts that an incident began with. */
+  readonly alerts?: readonly Alert[]
 }
 
 /** The first step that would be refused, with the reasons of all. */

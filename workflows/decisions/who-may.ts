@@ -1,3 +1,4 @@
+import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
@@ -116,7 +117,9 @@ function approvalTerms(approval: Approval, policy: Policy | undefined, requester
     ...(answer === undefined ? [] : [answerRule(answer)]),
     ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} may answer.`]),
     ...(people > 1 ? [`${people} different people have to approve${soFar}.`] : []),
-    ...(needsAnother(approval, policy) ? [`${requester}, who started the run, cannot approve it.`] : []),
+    ...(needsAnother(approval, policy) && !isAnAlert(requester)
+      ? [`${requester}, who started the run, cannot approve it.`]
+      : []),
     ...(typed === undefined ? [] : [`To confirm it, type "${typed}".`]),
     ...(expiresMs === undefined
       ? []

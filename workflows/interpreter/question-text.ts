@@ -11,6 +11,9 @@ export function waitedFor({ approval }: Waiting): string {
 export function questionText(waiting: Waiting, waitedMs?: number): string {
   const { approval, failure } = waiting
   const verb = waitedMs === undefined ? 'waits' : `has waited ${elapsed(waitedMs)}`
-  const message = shortened(approval?.message.replaceAll('**', '').trim() ?? failure.message, 2500)
+  const whole = approval?.message.replaceAll('**', '').trim() ?? failure.message
+  // The end of a question says what a yes means.
+  const message =
+    whole.length > 2500 ? `${shortened(whole, 1000)}\n${whole.slice(-1499).replace(/^\S*/, '…')}` : whole
   return `${verb} for ${waitedFor(waiting)}: ${failure.summary}\n${message}`
 }

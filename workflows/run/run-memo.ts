@@ -1,14 +1,14 @@
 import { workflowInfo } from '@temporalio/workflow'
 import { whyNotOverride } from '../../dsl/policy/guards.ts'
 import { isRecord } from '../../dsl/util/json.ts'
-import type { PlanPin, RunMemo } from '../contract/run-api.ts'
+import type { Consent, PlanPin, RunMemo } from '../contract/run-api.ts'
 import { failure } from './end-failure.ts'
 import type { OverrideRequest } from '../contract/ports.ts'
 
 /** The memo of the run. Fields with a wrong type are left out. */
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
-  const { by, reason, wait, probe, watch, plan, override, fleet, hash } = memo
+  const { by, reason, wait, probe, watch, plan, override, fleet, hash, thread, consent } = memo
   const { continueAfterEvents, fullAfterEvents } = memo
   return {
     ...(typeof by === 'string' && by !== '' ? { by } : {}),
@@ -22,6 +22,8 @@ export function memoOf(): RunMemo {
     ...(typeof fullAfterEvents === 'number' ? { fullAfterEvents } : {}),
     ...(typeof fleet === 'string' ? { fleet } : {}),
     ...(typeof hash === 'string' ? { hash } : {}),
+    ...(typeof thread === 'string' ? { thread } : {}),
+    ...(isConsent(consent) ? { consent } : {}),
   }
 }
 
@@ -47,3 +49,7 @@ export function overrideOf(): OverrideRequest | undefined {
 
 /** The fingerprint is not checked here. It was made by a worker, and is only compared. */
 const isPlanPin = (plan: unknown): plan is PlanPin => isRecord(plan) && typeof plan['sha256'] === 'string'
+
+/** The rest is not checked here. It is read only if an incident has written it. */
+const isConsent = (value: unknown): value is Consent =>
+  isRecord(value) && typeof value['incident'] === 'string'

@@ -15,7 +15,9 @@ import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-sta
 import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 import { expired, together } from '../interpreter/approval.ts'
 import { checklist } from './checklist.ts'
 import type { LockHolder } from '../contract/lock.ts'
@@ -30,6 +32,7 @@ import type {
 import type { NewEntry } from '../contract/evidence-entry.ts'
 import type { StepFailure } from '../interpreter/failure.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
+import { consentFor } from './consent.ts'
 import { tellFleet } from './fleet-phase.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import { offered } from '../decisions/offers.ts'
@@ -127,7 +130,8 @@ export class RunSession implements Decidable {
     const { approval } = waiting
     const given = approval && this.#given.length > 0 ? { approval: { ...approval, given: this.#given } } : {}
     const question = { ...waiting, ...given }
-    const terms = termsOf(question, this)
+    const consent = consentFor(waiting, this)
+    const terms = [...(typeof consent === 'string' ? [consent] : []), ...termsOf(question, this)]
     const signed = this.policy?.unsigned === 'refuse' && ({ signedOnly: true } as const)
     return terms.length === 0
       ? question
@@ -324,7 +328,8 @@ export class RunSession implements Decidable {
     }
   }
 
-  #noteAsked({ ask = 0, failure, approval, offers }: Waiting): void {
+  #noteAsked(waiting: Waiting): void {
+    const { ask = 0, failure, approval, offers } = waiting
     if (ask <= this.#asked) return
     this.#asked = ask
     this.#given = []
@@ -342,6 +347,21 @@ export class RunSession implements Decidable {
       ...(approval?.answer && { allows: answerRule(approval.answer) }),
       offers,
     })
+    const consent = consentFor(waiting, this)
+    if (typeof consent !== 'object') return
+    const { author, incident, step } = consent
+    const comment = `with the proposal of ${incident}${afterColon(author.comment)}`
+    this.decide({ kind: 'approve', by: author.by, reason: comment })
+    this.note({
+      ...author,
+      kind: 'decision',
+      decision: 'approve',
+      outcome: 'accepted',
+      comment,
+      step,
+      ask,
+      update: '',
+    })
   }
 
   get #viewNow(): RunView {
@@ -350,7 +370,8 @@ export class RunSession implements Decidable {
   }
 
   get title(): string {
-    return this.#loaded?.program.title ?? this.#info.workflowType
+    const { workflowType } = this.#info
+    return this.#loaded?.program.title ?? (workflowType === incidentWorkflow ? 'Alert' : workflowType)
   }
 
   #refresh(): void {

@@ -228,6 +228,9 @@ function unknownLines(hosts: readonly HostView[], unknown: readonly string[]): r
   return unknown.some((line) => line.startsWith('The backups ')) ? [...lines, mayBeNewer] : lines
 }
 
+/** A host that is off gives any of these by chance. The question must stay the same, so that its proposal answers it. */
+const silence = /no answer within|timed out|ETIMEDOUT|E(HOST|NET)UNREACH|No route to host/
+
 function hostLine({
   host,
   member,
@@ -246,7 +249,7 @@ function hostLine({
     lastEnd === 'damaged' ? 'damaged data' : '',
     index > 0 ? `log ends at index ${index} of term ${term}` : '',
     revision > 0 ? `revision ${revision}` : '',
-    why.replace(/\.$/, ''),
+    !reachable && silence.test(why) ? 'no answer over SSH' : why.replace(/\.$/, ''),
   ]
   return `${host} (${member || 'spare'}): ${facts.filter(Boolean).join(', ')}.`
 }

@@ -84,6 +84,14 @@ describeOnHosts('the systemd units', () => {
     expect(await shell(`${curl} -u ada:wrong -o /dev/null -w '%{http_code}'`)).toBe('401')
   })
 
+  test('the receiver of alerts starts with its token', async () => {
+    await shell(`openssl rand -hex 32 >/etc/quorate/alerts.token; chown quorate /etc/quorate/alerts.token
+      systemctl enable --now quorate-alerts`)
+    await until('the receiver', () => succeeds('curl -f 127.0.0.1:8235/healthz'))
+    const post = `curl -s -H "Authorization: Bearer $(cat /etc/quorate/alerts.token)" -d '{"alerts":[]}' 127.0.0.1:8235/alerts`
+    expect(await shell(post)).toBe('{"accepted":[],"ignored":[]}')
+  })
+
   test('the bot starts with its settings, and keeps trying a server that does not answer', async () => {
     await shell(
       'cat >/etc/quorate/matrix.env',

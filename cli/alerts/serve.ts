@@ -1,0 +1,94 @@
+import { once } from 'node:events'
+import { resolve } from 'node:path'
+import { readTextSync } from '../../activities/common/text-file.ts'
+import type { AlertRules } from '../../dsl/alerts/rules.ts'
+import { bareAddress, isLoopback } from '../../dsl/util/address.ts'
+import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+import { loadActionSpecs } from '../action-specs.ts'
+import { type Invocation, UsageError } from '../command.ts'
+import { withConnection } from '../connection.ts'
+import { type ExitCode, exitCodes } from '../exit-codes.ts'
+import { loadLocalRunbooks } from '../files/runbook-files.ts'
+import { onInterrupt } from '../interrupt.ts'
+import { startReceiver } from './receiver.ts'
+import { sendAlerts } from '../../client/send-alerts.ts'
+import { loadAlertRules } from '../../worker/alert-rules.ts'
+import { ruleProblems } from './check-rules.ts'
+import { setting } from '../setting.ts'
+
+/** Receives alerts until Ctrl-C. Throws `UsageError`. */
+export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
+  const { flags, terminal, environment } = invocation
+  const address = flags.text('listen') ?? '127.0.0.1:8235'
+  const [, host = '', port = ''] = /^(\[.+\]|[^:/]+):(\d{1,5})$/.exec(address) ?? []
+  if (host === '' || Number(port) > 65_535)
+    throw new UsageError(`--listen is "${address}", but must be HOST:PORT, like 127.0.0.1:8235.`)
+  const token = tokenOf(environment)
+  const log = (line: string): void => terminal.err(`${new Date().toISOString()} ${line}`)
+  const rules = await keptRules(environment, log)
+  return withConnection(invocation, async (connection) => {
+    const receiver = await startReceiver({
+      host: bareAddress(host),
+      port: Number(port),
+      token,
+      rules,
+      log,
+      send: (target, some) => sendAlerts(connection, target, some),
+    }).catch((error: unknown) => {
+      throw new UsageError(
+        `Alerts cannot be received at ${address} (${errorCodeOf(error) || messageOf(error)}). Choose an address of this machine and a free port with --listen.`,
+      )
+    })
+    terminal.out(flags.on('json') ? JSON.stringify({ url: receiver.url }) : `Send alerts to ${receiver.url}`)
+    if (!isLoopback(new URL(receiver.url).hostname))
+      terminal.err(
+        'Warning: other machines can reach this address, and it has no TLS. Anyone on the way can read the token.',
+      )
+    const interrupt = onInterrupt()
+    if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
+    interrupt.release()
+    await receiver.close()
+    return exitCodes.done
+  })
+}
+
+function tokenOf(environment: NodeJS.ProcessEnv): string {
+  const file = setting(environment, 'QUORATE_ALERTS_TOKEN_FILE')
+  let token = setting(environment, 'QUORATE_ALERTS_TOKEN') ?? ''
+  try {
+    if (file !== undefined) token = readTextSync(file)
+  } catch (error) {
+    throw new UsageError(`QUORATE_ALERTS_TOKEN_FILE cannot be read: ${messageOf(error)}.`)
+  }
+  if (/^[!-~]{16,}$/.test(token.trim())) return token.trim()
+  throw new UsageError(
+    'Set QUORATE_ALERTS_TOKEN or QUORATE_ALERTS_TOKEN_FILE to a token of at least 16 characters, without blanks. `openssl rand -hex 32` makes one.',
+  )
+}
+
+/** Returns a reader of the rules. Throws if they are wrong now. Rules that become wrong later are logged, and not used. */
+async function keptRules(
+  environment: NodeJS.ProcessEnv,
+  log: (line: string) => void,
+): Promise<() => Promise<AlertRules>> {
+  const named = setting(environment, 'QUORATE_ALERTS')
+  let good: AlertRules | undefined
+  const read = async (): Promise<AlertRules> => {
+    const rules = await loadAlertRules(named && resolve(named))
+    if (good && JSON.stringify(rules) === JSON.stringify(good)) return good
+    const found = rules.rules.length === 0 ? [] : await loadLocalRunbooks(environment)
+    const programs = new Map(
+      found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])),
+    )
+    const problems = ruleProblems(rules, programs, await loadActionSpecs(environment))
+    if (problems.length > 0) throw new UsageError(`${named} has errors.\n${problems.join('\n')}`)
+    return (good = rules)
+  }
+  const first = await read()
+  let failure = ''
+  return () =>
+    read().catch((error: unknown) => {
+      if (failure !== messageOf(error)) log(`The rules stay as they were. ${(failure = messageOf(error))}`)
+      return good ?? first
+    })
+}

@@ -1,0 +1,30 @@
+import { createHash } from 'node:crypto'
+import type { Alert, AlertTarget } from '../dsl/alerts/alert.ts'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import { canonicalText } from '../dsl/util/canonical.ts'
+import type { TemporalConnection } from './connection.ts'
+
+/** The ID of the workflow that gets all alerts of a target. */
+export function alertsId({ cluster, runbook, inputs = {} }: AlertTarget): string {
+  const digest = createHash('sha256').update(canonicalText(inputs)).digest('hex').slice(0, 12)
+  return ['quorate-alerts', cluster, ...(runbook === undefined ? [] : [runbook, digest])].join('/')
+}
+
+/** Returns when Temporal has stored the alerts. No worker has to run for that. Throws `Unreachable`. */
+export async function sendAlerts(
+  connection: TemporalConnection,
+  target: AlertTarget,
+  alerts: readonly Alert[],
+): Promise<void> {
+  await connection.ask(() =>
+    connection.client.workflow.signalWithStart('quorateAlerts', {
+      taskQueue: connection.taskQueue,
+      workflowId: alertsId(target),
+      args: [target],
+      signal: 'alerts',
+      signalArgs: [alerts],
+      workflowTaskTimeout,
+      staticSummary: `the alerts on ${target.cluster}`,
+    }),
+  )
+}

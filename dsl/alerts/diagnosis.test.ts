@@ -1,0 +1,79 @@
+import { expect, test } from '@jest/globals'
+import type { Alert } from './alert.ts'
+import { type AlertSituation, type Diagnosis, diagnosisOf, findingOf } from './diagnosis.ts'
+
+const alert = (name: string): Alert => ({
+  id: name,
+  name,
+  instance: '',
+  summary: '',
+  firedMs: 0,
+  receivedMs: 0,
+})
+const database = (sizeBytes: number, quotaBytes = 100, worth = false) => [
+  { member: 'a', sizeBytes, quotaBytes, worth },
+]
+const start = { runbook: 'etcd-start-members', inputs: { members: 'a' } }
+const well: Diagnosis = { healthy: true, summary: 'well', state: '', advice: [], databases: database(10) }
+const broken: Diagnosis = { ...well, healthy: false, advice: ['Repair it.'] }
+const down: Diagnosis = { ...broken, cure: start }
+const ruled = { target: { cluster: 'c', runbook: 'own' } }
+
+test.each<[string, Diagnosis, readonly string[], Partial<AlertSituation>]>([
+  ['etcd-start-members', down, ['etcdMembersDown'], {}],
+  ['etcd-start-members', down, ['etcdHighFsyncDurations'], {}],
+  ['person', broken, ['etcdMembersDown'], {}],
+  ['person', down, ['etcdMembersDown'], { done: [start] }],
+  ['etcd-start-members', down, ['etcdMembersDown'], { done: [{ runbook: 'etcd-recover', inputs: {} }] }],
+  ['cured', well, ['etcdMembersDown'], { done: [start] }],
+  ['resolved', down, [], {}],
+  ['resolved', well, ['etcdMembersDown', 'etcdHighFsyncDurations'], { hadFault: true }],
+  ['false', well, ['etcdNoLeader', 'etcdDatabaseQuotaLowSpace'], {}],
+  ['false', well, ['etcdMembersDown'], ruled],
+  ['nothingFound', well, ['etcdNoLeader', 'etcdHighFsyncDurations'], {}],
+  ['nothingFound', well, ['etcdExcessiveDatabaseGrowth'], {}],
+  ['nothingFound', { ...well, databases: database(10, 0) }, ['etcdDatabaseQuotaLowSpace'], {}],
+  ['nothingFound', { ...well, databases: [] }, ['etcdDatabaseQuotaLowSpace'], {}],
+  ['etcd-maintenance', { ...well, databases: database(66) }, ['etcdDatabaseQuotaLowSpace'], {}],
+  [
+    'etcd-maintenance',
+    { ...well, databases: database(10, 100, true) },
+    ['etcdDatabaseHighFragmentationRatio'],
+    {},
+  ],
+  ['false', { ...well, databases: database(99) }, ['etcdNoLeader'], {}],
+  ['own', well, ['BackupOld'], ruled],
+  ['own', down, ['BackupOld'], ruled],
+])('%s: case %#', (expected, seen, names, more) => {
+  const found = findingOf(seen, { target: { cluster: 'c' }, alerts: names.map(alert), done: [], ...more })
+  expect(
+    found.kind === 'over' ? found.outcome : found.kind === 'cure' ? found.cure.runbook : found.kind,
+  ).toBe(expected)
+})
+
+test.each([
+  ['run', true, false, true],
+  ['person', true, false, false],
+  ['shell', false, false, false],
+  ['none', false, false, false],
+  ['none', true, true, false],
+])('a survey whose next step is %s, with healthy members: %s', (kind, members, healthy, hasCure) => {
+  const seen = diagnosisOf({
+    etcd: { healthy: members },
+    next: { kind, runbook: 'r', inputs: {} },
+    advice: ['a'],
+  })
+  expect([seen.healthy, seen.cure !== undefined]).toEqual([healthy, hasCure])
+})
+
+test('another kind of cluster has problems, and no cure', () => {
+  expect(diagnosisOf({ healthy: false, problems: ['b is down.'], members: [{ healthy: true }, {}] })).toEqual(
+    {
+      healthy: false,
+      summary: '1 of 2 members are known to be healthy.',
+      state: expect.any(String),
+      advice: ['b is down.'],
+      databases: [],
+    },
+  )
+})

@@ -1,0 +1,59 @@
+import type { Cluster, Inventory } from '../inventory/inventory.ts'
+import { bracketed } from '../util/address.ts'
+import { own } from '../util/json.ts'
+import { type AlertRules, labelsOfCluster } from './rules.ts'
+
+/** https://github.com/prometheus/alertmanager/blob/main/api/v2/openapi.yaml. A regular expression must match all. */
+export interface SilenceMatcher {
+  readonly name: string
+  readonly value: string
+  readonly isRegex: boolean
+  readonly isEqual: boolean
+}
+
+const quoted = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')
+
+/**
+ * The matchers of the silences for one member. The first silence has the alerts that name the member. The second has
+ * `etcdMembersDown`, which names none. Neither matches an alert about the quorum.
+ */
+export function silencesFor(
+  rules: AlertRules,
+  { hosts }: Inventory,
+  cluster: Cluster,
+  host: string,
+): readonly (readonly SilenceMatcher[])[] {
+  const addressesOf = (name: string): readonly string[] => {
+    const { address, clientAddress } = own(cluster.etcd, name) ?? {}
+    return [own(hosts, name)?.address, address, clientAddress].filter((one) => one !== undefined)
+  }
+  const members = Object.entries(cluster.members)
+  const shared = new Set(members.flatMap(([, on]) => (on === host ? [] : addressesOf(on))))
+  const clientPort = own(cluster.etcd, host)?.clientPort
+  const names = [host, ...members.flatMap(([member, on]) => (on === host ? [member] : []))]
+  const ways = [
+    ...names.map((name) => `${quoted(name)}(:[0-9]+)?`),
+    ...addressesOf(host).flatMap((address) => {
+      if (!shared.has(address)) return `${quoted(bracketed(address))}(:[0-9]+)?`
+      return clientPort === undefined ? [] : `${quoted(bracketed(address))}:${clientPort}`
+    }),
+  ]
+  const never = (rules.silences?.never ?? []).map((name) => name.split('*').map(quoted).join('.*'))
+  const common = [
+    ...Object.entries(labelsOfCluster(rules, cluster.name)).map(([name, value]) => matcher(name, value)),
+    { ...matcher('alertname', [aboutQuorum, ...never].join('|')), isRegex: true, isEqual: false },
+  ]
+  return [
+    [...common, { ...matcher(rules.memberLabel, [...new Set(ways)].join('|')), isRegex: true }],
+    [...common, matcher('alertname', 'etcdMembersDown'), matcher(rules.memberLabel, '')],
+  ]
+}
+
+const aboutQuorum = '(?i:.*(quorum|leader|insufficient|majority).*)'
+
+const matcher = (name: string, value: string): SilenceMatcher => ({
+  name,
+  value,
+  isRegex: false,
+  isEqual: true,
+})

@@ -1,0 +1,41 @@
+import type { Catalogue } from '../program/action-spec.ts'
+import { everyStep } from '../program/every-step.ts'
+import type { Program } from '../program/program.ts'
+
+/** The changes that keep every member and every key. An action that is added to Quorate is not among them by itself. */
+const harmless: ReadonlySet<string> = new Set([
+  'etcd.backup',
+  'backup.prune',
+  'backup.drill',
+  'changes.apply',
+  'snapshot.distribute',
+  'snapshot.discard',
+  'etcd.compact',
+  'etcd.defragment',
+  'etcd.alarm.disarm',
+  'etcd.leader.move',
+  'etcd.probe.write',
+  'etcd.settings.try',
+  'service.start',
+  'service.restart',
+  'service.enable',
+  'service.disable',
+  'file.write',
+  'file.restore',
+])
+
+/** Says why a runbook must not start without a person. For users' own commands, the effect that they declare counts. */
+export function whyNotUnattended(program: Program, catalogue: Catalogue): string | undefined {
+  const isRecovery = [program, ...everyStep(program.steps)].some(
+    (one) => 'quorum' in one && one.quorum === 'lost',
+  )
+  if (isRecovery) return `${program.name} recovers a cluster, so it never starts without a person.`
+  const harmful = Object.values(program.actions).find(({ name, effect }) => {
+    const isOwn = catalogue.get(name)?.opaque === true && !name.startsWith('inventory.')
+    return effect !== 'read' && !harmless.has(name) && !(isOwn && effect !== 'destroy')
+  })
+  return (
+    harmful &&
+    `${program.name} uses ${harmful.name}, which may cost a member or data, so it never starts without a person.`
+  )
+}

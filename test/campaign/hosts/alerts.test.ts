@@ -1,0 +1,42 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { listRuns } from '../../../client/run.ts'
+import { waitingOf } from '../../hosts/decisions.ts'
+import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
+import { firing, startReceiver, type TestReceiver } from '../../support/alerts.ts'
+import { runWithId, until } from '../../support/world.ts'
+
+describeOnHosts('an alert, with two of three hosts off', () => {
+  let world: HostsWorld
+  let receiver: TestReceiver
+  beforeAll(async () => {
+    world = await startHostsWorld({ workerEnvironment: { QUORATE_HEARTBEAT_TIMEOUT: '10s' } })
+    receiver = await startReceiver(world)
+  }, 300_000)
+  afterAll(async () => {
+    await receiver?.stop()
+    await world?.close()
+  }, 120_000)
+
+  const openRuns = (runbook: string) =>
+    listRuns(world.connection, { open: true }).then((runs) => runs.filter((run) => run.runbook === runbook))
+
+  test('one yes starts the recovery at once, and answers its question, although more alerts come', async () => {
+    await Promise.all([world.lab.kill('h2'), world.lab.kill('h3')])
+    const sentMs = Date.now()
+    await receiver.send(firing({ alertname: 'etcdInsufficientMembers', cluster: 'demo' }))
+    await until('the incident', async () => (await openRuns('quorateIncident')).length > 0)
+    const incident = runWithId(world.connection, (await openRuns('quorateIncident'))[0]?.id ?? '')
+    const { approval } = await waitingOf(incident, 240_000)
+    process.stderr.write(`Asked ${Date.now() - sentMs} ms after the webhook.\n`)
+    expect(approval?.message).toMatch(/Way: survivor.*you confirm that etcd is off on h2, h3/s)
+    await receiver.send(firing({ alertname: 'etcdNoLeader', cluster: 'demo' }))
+    const statusOf = async (step: string) =>
+      (await incident.status()).view.steps.find((one) => one.step === step)?.status
+    await until('another look', async () => (await statusOf('diagnosis[2]')) === 'running')
+    await incident.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
+    expect([await statusOf('run[1]'), await statusOf('diagnosis[2]')]).toEqual(['running', 'running'])
+    await until('the run', async () => (await openRuns('etcd-recover')).length > 0)
+    const run = runWithId(world.connection, (await openRuns('etcd-recover'))[0]?.id ?? '')
+    expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
+  }, 900_000)
+})

@@ -1,0 +1,103 @@
+import { TemporalFailure } from '@temporalio/common'
+import {
+  condition,
+  continueAsNew,
+  getExternalWorkflowHandle,
+  ParentClosePolicy,
+  setHandler,
+  startChild,
+  workflowInfo,
+} from '@temporalio/workflow'
+import { type Alert, type AlertTarget, requesterOf } from '../../dsl/alerts/alert.ts'
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
+import { newRunId } from '../../dsl/program/run-id.ts'
+import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import type { IncidentRequest } from '../contract/incident.ts'
+import type { RunMemo } from '../contract/run-api.ts'
+import { historyIsLong } from '../run/history.ts'
+import { type KnownAlert, openAlerts, withAnswers, withDelivery } from './known-alerts.ts'
+import { alertsSignal, overSignal } from './signals.ts'
+
+interface Memory {
+  known: readonly KnownAlert[]
+  /** The incident that is open, and the alerts that it knows of. */
+  open?: { readonly id: string; readonly thread: string; readonly told: string } | undefined
+  last?: { readonly thread: string; readonly end: string; readonly atMs: number }
+  actedAloneMs?: number
+}
+
+/** Alerts that come this soon after an incident are taken for the same fault. */
+const sameThreadMs = 15 * 60_000
+const aloneEveryMs = 60 * 60_000
+const forgetAfterMs = 7 * 24 * 60 * 60_000
+
+/**
+ * Gets all alerts of one target, and gives those that are new to one incident at a time. It remembers what was answered,
+ * so that a repeat starts nothing. It ends after a week without a delivery.
+ */
+export async function quorateAlerts(target: AlertTarget, carried?: Memory): Promise<void> {
+  const isContinued = workflowInfo().continuedFromExecutionRunId !== undefined
+  const memory: Memory = isContinued && carried ? carried : { known: [] }
+  let heardMs = Date.now()
+  setHandler(alertsSignal, (alerts) => {
+    heardMs = Date.now()
+    memory.known = withDelivery(memory.known, alerts, heardMs)
+  })
+  setHandler(overSignal, (over) => {
+    const { open } = memory
+    if (open?.id !== over.incident) return
+    memory.known = withAnswers(memory.known, over)
+    memory.open = undefined
+    memory.last = { thread: open.thread, end: over.end, atMs: Date.now() }
+    if (over.actedAlone) memory.actedAloneMs = Date.now()
+  })
+  const isDue = (): boolean => keyOf(openAlerts(memory.known)) !== (memory.open?.told ?? keyOf([]))
+  for (;;) {
+    await condition(() => isDue() || historyIsLong(), Math.max(1, heardMs + forgetAfterMs - Date.now()))
+    if (isDue()) await passOn(target, memory)
+    else if (historyIsLong()) return continueAsNew<typeof quorateAlerts>(target, memory)
+    else if (Date.now() >= heardMs + forgetAfterMs) return
+  }
+}
+
+const keyOf = (alerts: readonly Alert[]): string =>
+  canonicalText(alerts.map(({ id, firedMs }) => [id, firedMs]))
+
+async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
+  const alerts = openAlerts(memory.known)
+  const { open, last, actedAloneMs = -Infinity } = memory
+  if (open) {
+    memory.open = { ...open, told: keyOf(alerts) }
+    try {
+      return await getExternalWorkflowHandle(open.id).signal(alertsSignal, alerts)
+    } catch (error) {
+      // The incident has ended meanwhile, or was terminated.
+      if (!(error instanceof TemporalFailure)) throw error
+      memory.open = undefined
+      return
+    }
+  }
+  const id = newRunId('incident', target.cluster)
+  const recent = last && Date.now() - last.atMs < sameThreadMs ? last : undefined
+  const memo: RunMemo = { by: requesterOf(alerts), thread: recent?.thread ?? id }
+  const request: IncidentRequest = {
+    target,
+    alerts,
+    ...(recent && { before: recent.end }),
+    mayActAlone: Date.now() - actedAloneMs >= aloneEveryMs,
+  }
+  memory.open = { id, thread: memo.thread ?? id, told: keyOf(alerts) }
+  await startChild(incidentWorkflow, {
+    workflowId: id,
+    args: [request],
+    memo: { ...memo },
+    workflowTaskTimeout,
+    parentClosePolicy: ParentClosePolicy.ABANDON,
+    staticSummary: `alert on ${target.cluster}`,
+  }).catch((error: unknown) => {
+    // The ID is taken. The next round draws another.
+    if (!(error instanceof TemporalFailure)) throw error
+    memory.open = undefined
+  })
+}

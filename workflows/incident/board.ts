@@ -1,0 +1,90 @@
+import { consentTo } from '../../dsl/policy/decision-names.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { StepView, Waiting } from '../contract/ports.ts'
+import { notAnswered, withheldWhileAsked } from '../interpreter/approval.ts'
+import type { RunSession } from '../run/run-session.ts'
+import type { IncidentQuestion } from './proposal.ts'
+
+/** The steps and the question of an incident, as people see them. Its steps are not known in advance. */
+export class IncidentBoard {
+  readonly #session: RunSession
+  #steps: readonly StepView[] = []
+  #waiting: Waiting | undefined
+  #asks = 0
+  #isFinished = false
+
+  constructor(session: RunSession) {
+    this.#session = session
+  }
+
+  /** Shows work as a step. `work` gets the path of the step. */
+  async step<Value>(name: string, summary: string, work: (step: string) => Promise<Value>): Promise<Value> {
+    const step = this.#add(name, summary, 'running')
+    try {
+      const value = await work(step)
+      this.#end(step, 'done')
+      return value
+    } catch (error) {
+      this.#end(step, 'failed', messageOf(error instanceof Error ? (error.cause ?? error) : error))
+      throw error
+    }
+  }
+
+  /** Says something at a step while it runs. A chat room shows it. */
+  note(step: string, note: string): void {
+    this.#steps = this.#steps.map((one) => (one.step === step ? { ...one, note } : one))
+    this.#show()
+  }
+
+  /** Asks people, in place of the question that is open. */
+  ask({ summary, approval }: IncidentQuestion): void {
+    this.close('the diagnosis has changed')
+    const step = this.#add('question', summary, 'asking')
+    const refusal = 'nothing was changed; reject it instead'
+    this.#waiting = {
+      ask: ++this.#asks,
+      failure: { ...notAnswered(approval), step, summary },
+      approval,
+      offers: [consentTo(approval), 'reject'],
+      withheld: { ...withheldWhileAsked(approval), rollback: refusal, abort: refusal },
+      sinceMs: Date.now(),
+      rollingBack: false,
+      takesBack: [],
+    }
+    this.#show()
+  }
+
+  /** Ends the question that is open. */
+  close(note: string, status: 'done' | 'notNeeded' = 'notNeeded'): void {
+    const { step } = this.#waiting?.failure ?? {}
+    this.#waiting = undefined
+    if (step !== undefined) this.#end(step, status, note)
+  }
+
+  finish(): void {
+    this.#isFinished = true
+    this.#session.show({ phase: 'done', steps: this.#steps })
+  }
+
+  #add(name: string, summary: string, status: StepView['status']): string {
+    const step = `${name}[${this.#steps.filter((one) => one.step.startsWith(name)).length + 1}]`
+    this.#steps = [...this.#steps, { step, summary, status, depth: 0, startedMs: Date.now() }]
+    this.#show()
+    return step
+  }
+
+  #end(step: string, status: StepView['status'], note?: string): void {
+    const ended = { status, endedMs: Date.now(), ...(note !== undefined && { note }) }
+    const withEnd = ({ note: _meanwhile, ...one }: StepView): StepView => ({ ...one, ...ended })
+    this.#steps = this.#steps.map((one) => (one.step === step ? withEnd(one) : one))
+    this.#show()
+  }
+
+  #show(): void {
+    // A look that an answer has overtaken may end late.
+    if (this.#isFinished || this.#session.hasEnded) return
+    const waiting = this.#waiting
+    const steps = this.#steps
+    this.#session.show(waiting ? { phase: 'waiting', steps, waiting } : { phase: 'running', steps })
+  }
+}

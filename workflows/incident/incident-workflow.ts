@@ -1,0 +1,119 @@
+import {
+  allHandlersFinished,
+  CancellationScope,
+  condition,
+  getExternalWorkflowHandle,
+  proxyActivities,
+  setHandler,
+  workflowInfo,
+} from '@temporalio/workflow'
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
+import type { IncidentLoadRequest, IncidentRequest } from '../contract/incident.ts'
+import type { LoadedRun, RunResult } from '../contract/run-api.ts'
+import { openUpdates } from '../decisions/updates.ts'
+import { announceWaits, withEndAnnounced } from '../run/announce.ts'
+import { openChatRefusals } from '../run/chat-refusals.ts'
+import { failure } from '../run/end-failure.ts'
+import { keepEvidence } from '../run/keep-evidence.ts'
+import { outputLines } from '../run/output-lines.ts'
+import { RunSession } from '../run/run-session.ts'
+import { Incident, type IncidentEnd } from './incident.ts'
+import { alertsSignal, overSignal } from './signals.ts'
+import { tell } from './tell.ts'
+
+type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
+
+const { 'quorate.incident': load } = proxyActivities<LoadActivities>({
+  summary: 'put the alert on record',
+  startToCloseTimeout: '30s',
+  retry: { initialInterval: '500ms', maximumInterval: '10s', nonRetryableErrorTypes: ['InputError'] },
+})
+
+/** Answers alerts on one cluster. People see it, decide on it and find it in the record like a run. */
+export async function quorateIncident(request: IncidentRequest): Promise<RunResult> {
+  const { parent } = workflowInfo()
+  if (parent === undefined)
+    throw failure(
+      'InputError',
+      'Only `quorate alerts` starts an incident. To look at a cluster, run etcd-inspect.',
+    )
+  const session = new RunSession(workflowInfo(), Date.now())
+  const incident = new Incident(session, request)
+  session.openQueries()
+  openUpdates(session)
+  setHandler(alertsSignal, (alerts) => incident.hear(alerts))
+  CancellationScope.current().cancelRequested.catch(() => session.cancel())
+  const run = async (): Promise<RunResult> => {
+    let end: IncidentEnd | undefined
+    try {
+      end = await incident.answer(await begin(session, request))
+    } finally {
+      incident.board.close('closed')
+      const alerts = [...request.alerts, ...incident.answered.values()].map(({ id, firedMs }) => ({
+        id,
+        firedMs,
+      }))
+      const over = {
+        incident: session.identity.id,
+        alerts,
+        end: keyOf(incident, end),
+        actedAlone: incident.alone !== undefined,
+      }
+      await getExternalWorkflowHandle(parent.workflowId)
+        .signal(overSignal, over)
+        .catch(() => undefined)
+      await condition(() => allHandlersFinished() && session.settled)
+    }
+    return finish(session, incident, request, end)
+  }
+  return CancellationScope.nonCancellable(() => withEndAnnounced(session, run))
+}
+
+async function begin(
+  session: RunSession,
+  { target: { cluster }, alerts }: IncidentRequest,
+): Promise<LoadedRun> {
+  const { id, key } = session.identity
+  const loaded = await load({ run: { id, key }, cluster, alerts })
+  session.loaded(loaded, cluster)
+  keepEvidence(session, loaded)
+  if (loaded.announces) void announceWaits(session, loaded.announces)
+  openChatRefusals(session)
+  return loaded
+}
+
+/** A healthy cluster is the same news, whichever late alert has asked. */
+const keyOf = ({ seen }: Incident, end: IncidentEnd | undefined): string =>
+  seen?.healthy === true && end?.outcome !== 'nothingFound' ? 'healthy' : (end?.lines[0] ?? '')
+
+async function finish(
+  session: RunSession,
+  incident: Incident,
+  { target: { cluster }, alerts: [first], before }: IncidentRequest,
+  end: IncidentEnd,
+): Promise<RunResult> {
+  const { seen, runs, alone } = incident
+  const healthy = seen?.healthy === true
+  const sinceMs = Date.now() - (first?.firedMs ?? Infinity)
+  const took =
+    healthy && end.outcome === 'cured' && sinceMs > 0
+      ? [`That is ${elapsed(sinceMs)} after the alert fired.`]
+      : []
+  const findings = [...end.lines, ...took, ...(alone === undefined ? [] : [alone])]
+  const repeats = runs.length === 0 && session.journal.entries.length === 0 && keyOf(incident, end) === before
+  const outputs = { outcome: end.outcome, healthy, findings, runs, repeats }
+  if (!repeats) await tell(session, 'outcome', [`${session.title}:`, ...findings].join('\n'))
+  incident.board.finish()
+  session.showOutputs(outputLines(outputs))
+  const done = session.allSteps().filter(({ status }) => status === 'done').length
+  return {
+    outputs,
+    runbook: incidentWorkflow,
+    hash: session.hash,
+    cluster,
+    startedMs: session.startedMs,
+    endedMs: Date.now(),
+    steps: { done, skipped: 0, notNeeded: session.allSteps().length - done, failed: 0 },
+  }
+}

@@ -1,0 +1,332 @@
+import { ActivityFailure, CancelledFailure } from '@temporalio/common'
+import {
+  CancellationScope,
+  condition,
+  scheduleActivity,
+  upsertMemo,
+  workflowInfo,
+} from '@temporalio/workflow'
+import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
+import {
+  type Cure,
+  type Diagnosis,
+  diagnosisOf,
+  findingOf,
+  type IncidentOutcome,
+  isSameCure,
+} from '../../dsl/alerts/diagnosis.ts'
+import { lockLabel } from '../../dsl/program/lock.ts'
+import { newRunId } from '../../dsl/program/run-id.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import { afterColon, isoTime } from '../../dsl/util/text.ts'
+import type { DecisionEntry } from '../contract/evidence-entry.ts'
+import type { IncidentRequest } from '../contract/incident.ts'
+import type { LockHolder } from '../contract/lock.ts'
+import type { ActionRequest, Decision } from '../contract/ports.ts'
+import type { LoadedRun, RunMemo } from '../contract/run-api.ts'
+import { stepFailure } from '../run/activity-failure.ts'
+import { failure } from '../run/end-failure.ts'
+import { untilFree } from '../run/lock.ts'
+import { memoOf } from '../run/run-memo.ts'
+import type { RunSession } from '../run/run-session.ts'
+import { IncidentBoard } from './board.ts'
+import { type CureEnd, planCure, type PlannedCure, runCure } from './cure.ts'
+import { tell } from './tell.ts'
+import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
+
+/** How an incident ended. `lines` are sentences for people. */
+export interface IncidentEnd {
+  readonly outcome: IncidentOutcome
+  readonly lines: readonly string[]
+}
+
+/** What the incident waits with. Two offers with the same `key` are one question. */
+interface Offer {
+  readonly key: string
+  readonly lines: readonly string[]
+  readonly planned?: PlannedCure
+  /** The `Diagnosis.state` that it was planned for. */
+  readonly state?: string
+  /** The run that holds the lock which the cure needs. */
+  readonly holder?: LockHolder
+}
+
+const answerWithinMs = 24 * 60 * 60_000
+/** Most runs that hold a lock are short, such as a backup. */
+const patienceMs = 30_000
+const firstWordMs = 10_000
+const mostEvents = 4000
+
+/** Looks at a cluster, offers what would help, and looks again, until the alerts are answered. It holds no lock. */
+export class Incident {
+  readonly #session: RunSession
+  readonly #request: IncidentRequest
+  readonly board: IncidentBoard
+  /** The alerts that still fire. */
+  firing: readonly Alert[]
+  /** The alerts that a diagnosis has answered. */
+  readonly answered = new Map<string, Alert>()
+  readonly runs: string[] = []
+  seen: Diagnosis | undefined
+  /** Says what has started without a person, and why. */
+  alone: string | undefined
+  readonly #done: Cure[] = []
+  #asked: (Offer & { readonly sinceMs: number }) | undefined
+  /** Why the last plan was not carried out. */
+  #note: readonly string[] = []
+  #waitedForLock = false
+  #hadFault = false
+
+  constructor(session: RunSession, request: IncidentRequest) {
+    this.#session = session
+    this.#request = request
+    this.board = new IncidentBoard(session)
+    this.firing = request.alerts
+  }
+
+  /** The alerts have changed. A question is withdrawn at once if none is left. */
+  hear(alerts: readonly Alert[]): void {
+    this.firing = alerts
+    if (alerts.length === 0 && !this.#session.decided) this.#withdraw('the alert is resolved')
+  }
+
+  async answer(loaded: LoadedRun): Promise<IncidentEnd> {
+    while (workflowInfo().historyLength < mostEvents) {
+      const alerts = this.firing
+      const next = await this.#look(loaded, alerts)
+      this.#refuseIfCancelled()
+      // An answer that comes during the look counts for the question that people saw.
+      if (next !== undefined && !this.#session.decided) {
+        for (const alert of alerts) this.answered.set(alert.id, alert)
+        if ('outcome' in next) return next
+        if (this.firing.length === 0 || !(await this.#offer(next, alerts))) continue
+      }
+      const end = await this.#awaitAnswer(alerts)
+      if (end) return end
+    }
+    throw failure('RunFailed', 'The alerts have changed too often. Run etcd-inspect, and check their rules.')
+  }
+
+  /** Returns nothing if people answer or cancel meanwhile. */
+  async #look(loaded: LoadedRun, alerts: readonly Alert[]): Promise<IncidentEnd | Offer | undefined> {
+    const { target } = this.#request
+    const seen = await this.#unlessAnswered(this.#diagnose(loaded))
+    if (seen === undefined) return undefined
+    this.seen = seen
+    this.#hadFault ||= !seen.healthy
+    const finding = findingOf(seen, { target, alerts, done: this.#done, hadFault: this.#hadFault })
+    if (finding.kind === 'over') return finding
+    const byHand = (...more: readonly string[]): Offer => ({
+      key: canonicalText([seen.state, ...more]),
+      lines: [...more, ...finding.lines],
+    })
+    if (finding.kind === 'person') return byHand()
+    const { state, planned: offered } = this.#asked ?? {}
+    if (offered && state === seen.state && isSameCure(offered.cure, finding.cure)) return this.#asked
+    const planned = await this.#unlessAnswered(this.#plan(finding.cure, finding.lines))
+    if (planned === undefined) return undefined
+    if (typeof planned === 'string') return byHand(planned)
+    const { lockedBy: holder, hash, fingerprint = null } = planned.plan
+    if (holder === undefined)
+      return {
+        key: canonicalText([finding.cure, hash, fingerprint]),
+        lines: finding.lines,
+        planned,
+        state: seen.state,
+      }
+    const why = `The run ${holder.run} of ${holder.by} holds the lock of ${lockLabel(holder)}, so ${finding.cure.runbook} cannot start. Let that run end, or abort it.`
+    return { ...byHand(why), holder }
+  }
+
+  async #unlessAnswered<Value>(work: Promise<Value>): Promise<Value | undefined> {
+    let isOver = false
+    work.finally(() => (isOver = true)).catch(() => undefined)
+    await condition(() => isOver || this.#session.decided || this.#session.cancelRequested)
+    return isOver ? work : undefined
+  }
+
+  /** A plan waits for every host that is silent. If the first one takes long, people get the diagnosis ahead of it. */
+  #plan(cure: Cure, lines: readonly string[]): Promise<PlannedCure | string> {
+    const { board } = this
+    const { requester, journal, title, startedMs } = this.#session
+    return board.step('plan', `plan ${cure.runbook}`, async (step) => {
+      let isMade = false
+      const planning = planCure(cure, this.#request.target.cluster, requester).finally(() => (isMade = true))
+      if (
+        journal.entries.length === 0 &&
+        this.runs.length === 0 &&
+        !(await condition(() => isMade, Math.max(1000, startedMs + firstWordMs - Date.now())))
+      ) {
+        const text = [...lines.slice(0, 5), `${cure.runbook} is being planned.`].join('\n')
+        board.note(step, text)
+        await tell(this.#session, step, `${title}:\n${text}`)
+      }
+      return planning
+    })
+  }
+
+  async #diagnose({ program, heartbeatTimeoutMs }: LoadedRun): Promise<Diagnosis> {
+    const { cluster } = this.#request.target
+    const [action = ''] = Object.keys(program.actions)
+    const summary = `${cluster}: look at every member`
+    // A comparison of the keys reads every database, which takes too long here.
+    const input = action === 'etcd.survey' ? { cluster, hash: false } : { cluster }
+    try {
+      const output = await this.board.step('diagnosis', summary, (step) => {
+        const request: ActionRequest = {
+          run: this.#session.identity,
+          step,
+          summary,
+          with: input,
+          undo: false,
+        }
+        return scheduleActivity(action, [request], {
+          summary,
+          startToCloseTimeout: '6m',
+          heartbeatTimeout: heartbeatTimeoutMs,
+          retry: { initialInterval: '200ms', maximumAttempts: 5 },
+        })
+      })
+      return diagnosisOf(output)
+    } catch (error) {
+      if (!(error instanceof ActivityFailure)) throw error
+      const advice = [stepFailure(error, true).message]
+      return {
+        healthy: false,
+        state: '',
+        summary: `The state of ${cluster} is unknown.`,
+        advice,
+        databases: [],
+      }
+    }
+  }
+
+  /** Asks people, unless they are asked this already. Returns false if it is time for another look instead. */
+  async #offer(offer: Offer, alerts: readonly Alert[]): Promise<boolean> {
+    if (offer.key === this.#asked?.key) return true
+    const { planned, holder } = offer
+    if (holder && !this.#waitedForLock && !this.#asked) {
+      this.#waitedForLock = true
+      if (await this.#waitFor(holder, () => this.firing !== alerts, patienceMs)) return false
+    }
+    const allowing = alerts.filter(({ unattended = [] }) => unattended.includes(planned?.cure.runbook ?? ''))
+    const whyAsked = planned && allowing.length > 0 ? this.#whyNotAlone(planned) : ''
+    if (planned && whyAsked === undefined) {
+      this.#withdraw('the diagnosis has changed')
+      this.alone = `${planned.cure.runbook} was started without a person, by the rule for ${alertNames(allowing)}. The diagnosis was: ${offer.lines.slice(0, 2).join('. ')}`
+      await tell(this.#session, 'unattended', this.alone)
+      await this.#carryOut(planned, { by: requesterOf(allowing) })
+      return false
+    }
+    const lines = [...this.#note, ...(whyAsked ? [whyAsked] : []), ...offer.lines]
+    const findings: Findings = { cluster: this.#request.target.cluster, alerts: this.firing, lines }
+    this.board.ask(planned ? proposalOf(findings, planned.plan) : handOverOf(findings))
+    this.#asked = { ...offer, sinceMs: Date.now() }
+    this.#note = []
+    return true
+  }
+
+  #whyNotAlone({ cure, needsPerson }: PlannedCure): string | undefined {
+    if (needsPerson !== undefined) return needsPerson
+    if (this.alone !== undefined || !this.#request.mayActAlone)
+      return 'A run has started without a person within the last hour, so this one asks.'
+    return this.seen?.healthy === true || this.seen?.cure?.runbook === cure.runbook
+      ? undefined
+      : `${cure.runbook} starts without a person only on a healthy cluster.`
+  }
+
+  /** Waits for an answer, or for a reason to look again. */
+  async #awaitAnswer(alerts: readonly Alert[]): Promise<IncidentEnd | undefined> {
+    const session = this.#session
+    const { sinceMs = Date.now(), holder, planned, lines = [] } = this.#asked ?? {}
+    const leftMs = Math.max(1, sinceMs + answerWithinMs - Date.now())
+    const isNews = await this.#waitFor(holder, () => session.decided || this.firing !== alerts, leftMs)
+    const decision = session.takeDecision()
+    this.#refuseIfCancelled()
+    if (decision === undefined)
+      return isNews
+        ? undefined
+        : { outcome: 'unanswered', lines: ['Nobody answered within a day.', ...lines] }
+    const said = `${words[decision.kind]} by ${decision.by}${afterColon(decision.reason)}`
+    this.board.close(said, 'done')
+    this.#asked = undefined
+    if (decision.kind === 'reject') return { outcome: 'rejected', lines: [`This was ${said}.`, ...lines] }
+    if (planned) await this.#carryOut(planned, { by: decision.by, ...this.#consentTo(planned) })
+    return undefined
+  }
+
+  /** Passes the yes on, if the proposal has shown the run's own question. */
+  #consentTo({ plan }: PlannedCure): Pick<RunMemo, 'consent'> {
+    const first = firstApproval(plan)
+    const given = this.#session.journal.entries.findLast(
+      (entry): entry is typeof entry & DecisionEntry =>
+        entry.kind === 'decision' && entry.decision === 'approve' && entry.outcome === 'accepted',
+    )
+    if (first === undefined || given === undefined) return {}
+    const { by, comment, door, identity, signer } = given
+    const author = { by, comment, door, ...(identity && { identity }), ...(signer && { signer }) }
+    return {
+      consent: { incident: this.#session.identity.id, step: first.step, message: first.message, author },
+    }
+  }
+
+  async #carryOut(planned: PlannedCure, memo: RunMemo): Promise<void> {
+    const session = this.#session
+    session.stopped(session.paused)
+    await condition(() => !session.paused || session.cancelRequested)
+    session.stopped(false)
+    this.#refuseIfCancelled()
+    const { alerts, target } = this.#request
+    const id = newRunId(planned.plan.runbook, target.cluster)
+    const reason = `${alertNames([...this.answered.values()])}, firing since ${isoTime(alerts[0]?.firedMs ?? 0)} (${session.identity.id})`
+    const { thread = session.identity.id } = memoOf()
+    let end: CureEnd | undefined
+    this.runs.push(id)
+    await this.board.step('run', `run ${id}`, async () => {
+      void runCure(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
+      await condition(() => end !== undefined || session.cancelRequested)
+      if (end === undefined)
+        throw cancelled(`Cancelled. The run ${id} goes on: cancel it too, if it should stop.`)
+      if (end.kind === 'failed') throw failure('RunFailed', `The run ${id} did not end well: ${end.why}`)
+    })
+    if (end?.kind === 'refused') this.#note = [`The run ${id} did not begin: ${end.why}`]
+    else this.#done.push(planned.cure)
+  }
+
+  /** Waits for news, for a cancel, or until a run has released its lock. Returns false after the time. */
+  async #waitFor(holder: LockHolder | undefined, isNews: () => boolean, ms: number): Promise<boolean> {
+    const scope = new CancellationScope()
+    let isFree = false
+    // Nothing tells when the run of another Quorate ends.
+    if (holder && holder.elsewhere === undefined)
+      scope
+        .run(() => untilFree(holder))
+        .then(
+          () => (isFree = true),
+          () => undefined,
+        )
+    const came = await condition(() => isFree || isNews() || this.#session.cancelRequested, ms)
+    scope.cancel()
+    return came
+  }
+
+  #withdraw(why: string): void {
+    this.board.close(`withdrawn: ${why}`)
+    this.#asked = undefined
+  }
+
+  #refuseIfCancelled(): void {
+    if (this.#session.cancelRequested) throw cancelled('Cancelled. Nothing more is started for these alerts.')
+  }
+}
+
+const words: Readonly<Partial<Record<Decision['kind'], string>>> = {
+  approve: 'approved',
+  confirm: 'confirmed',
+  reject: 'rejected',
+}
+
+function cancelled(outcome: string): CancelledFailure {
+  upsertMemo({ outcome })
+  return new CancelledFailure(outcome)
+}

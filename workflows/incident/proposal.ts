@@ -1,0 +1,103 @@
+import { type Alert, alertNames } from '../../dsl/alerts/alert.ts'
+import { planCommand, planSummary } from '../../dsl/pages/plan-summary.ts'
+import { isoTime, shortened } from '../../dsl/util/text.ts'
+import type { Plan, PlannedApproval } from '../contract/plan.ts'
+import type { Approval } from '../contract/ports.ts'
+import { escaped } from '../interpreter/escaped.ts'
+
+/** A question of an incident. */
+export interface IncidentQuestion {
+  readonly summary: string
+  readonly approval: Approval
+}
+
+export interface Findings {
+  readonly cluster: string
+  readonly alerts: readonly Alert[]
+  /** What is wrong, in sentences. */
+  readonly lines: readonly string[]
+}
+
+type Line = string | { readonly heading: string }
+
+const mostAlerts = 3
+const mostFindings = 5
+const longestLine = 800
+
+/** What is wrong, the plan, and the question. */
+export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
+  const first = firstApproval(plan)
+  const off = [plan.inputs['acknowledgeUnreachable'] ?? []].flat().filter((host) => typeof host === 'string')
+  const others = plan.approvals.filter((one) => one !== first)
+  return {
+    summary: `${titleOf(findings)}: run ${plan.runbook}?`,
+    approval: approvalOf([
+      ...whatIsWrong(findings),
+      '',
+      { heading: `Plan: ${plan.title}` },
+      planCommand(plan.runbook, plan.given),
+      ...planSummary({ ...plan, approvals: others }).map((line) => `• ${line}`),
+      ...(first
+        ? ['', { heading: 'The run asks this. Your yes answers it too, if you may:' }, ...linesOf(first)]
+        : []),
+      '',
+      ...(off.length > 0
+        ? [{ heading: `With your yes you confirm that etcd is off on ${off.join(', ')}, and stays off.` }]
+        : []),
+      `Approve to start this plan. It starts only if ${findings.cluster} is still as it is now.`,
+    ]),
+  }
+}
+
+/** What is wrong, for an incident that has no run to offer. */
+export const handOverOf = (findings: Findings): IncidentQuestion => ({
+  summary: `${titleOf(findings)}: this needs a person`,
+  approval: {
+    ...approvalOf([
+      ...whatIsWrong(findings),
+      '',
+      `Confirm when that is done, and ${findings.cluster} is examined again. Reject to close this incident.`,
+    ]),
+    manual: true,
+  },
+})
+
+/** The approval that a run asks for before its first change, if the plan knows all of its text and can show it. */
+export function firstApproval({ steps, approvals: [first] }: Plan): PlannedApproval | undefined {
+  const stop = steps.find(
+    ({ asks, effect = 'read', happens }) => happens !== 'no' && (asks !== undefined || effect !== 'read'),
+  )
+  if (first === undefined || stop?.step !== first.step) return undefined
+  const isShown = first.message.length < 4000 && linesOf(first).every((line) => line.length <= longestLine)
+  return stop.kind === 'approve' && stop.happens === 'yes' && isShown && !first.message.includes('…')
+    ? first
+    : undefined
+}
+
+const linesOf = ({ message }: PlannedApproval): readonly string[] =>
+  message.replaceAll('**', '').split('\n').filter(Boolean)
+
+const titleOf = ({ alerts, cluster }: Findings): string =>
+  `${shortened(alertNames(alerts), 100)} on ${cluster}`
+
+function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
+  const more = (count: number, what: string) => (count > 0 ? [`… and ${count} more ${what}`] : [])
+  return [
+    ...alerts.slice(0, mostAlerts).map(alertLine),
+    ...more(alerts.length - mostAlerts, 'alerts'),
+    '',
+    { heading: 'Diagnosis' },
+    ...lines.slice(0, mostFindings),
+    ...more(lines.length - mostFindings, 'findings, which etcd-inspect shows'),
+  ]
+}
+
+const alertLine = ({ name, instance, summary, firedMs }: Alert): string =>
+  `Alert ${name}${instance && ` for ${instance}`}, since ${isoTime(firedMs)}${summary && `: ${summary}`}`
+
+function approvalOf(lines: readonly Line[]): Approval {
+  const plain = (line: Line) => (typeof line === 'string' ? shortened(line, longestLine) : line.heading)
+  const marked = (line: Line) =>
+    typeof line === 'string' ? escaped(line, longestLine) : `**${escaped(line.heading)}**`
+  return { message: lines.map(plain).join('\n'), markdown: lines.map(marked).join('  \n') }
+}
