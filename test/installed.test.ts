@@ -90,7 +90,7 @@ describe('the npm package', () => {
       .filter((path) => /^dist\/.*(?<!bundle)\.js$/.test(path))
       .flatMap((path) => readFileSync(join(root, path), 'utf8').split('\n'))
       .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line))
-      .flatMap((line) => line.match(/(?<!\/)\bdocs\/[\w-]+\.md/g) ?? [])
+      .flatMap((line) => line.match(/(?<!-)\bdocs\/[\w-]+\.md/g) ?? [])
     expect(named).toContain('docs/functions.md')
     expect(named.filter((page) => !paths().includes(page))).toEqual([])
   })

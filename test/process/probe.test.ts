@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { describeRun } from '../../client/run.ts'
 import type { Writer } from '../../lab/writer.ts'
 import {
   manyWrites,
@@ -79,6 +80,11 @@ test('the result shows a loss of the quorum, and how long a killed worker did no
       await until('the run to stop', async () => (await run.status()).view.phase === 'paused')
       await until('the probe to write', async () => (await probeKeys()).length === 1)
       await loseQuorum(writer, 3000)
+      // What the probe has not reported yet ends with its worker.
+      const reported = async () => (await describeRun(world.connection, run.id)).availability?.writes
+      await until('a report of the gap', async () => ((await reported())?.longestGapMs ?? 0) > 2000)
+      const before = (await reported())?.acknowledged ?? 0
+      await until('a report of later writes', async () => ((await reported())?.acknowledged ?? 0) > before)
       await world.worker.kill()
       await world.worker.start()
       await run.handle.executeUpdate('resume')
