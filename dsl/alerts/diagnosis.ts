@@ -9,7 +9,7 @@ export interface Diagnosis {
   readonly healthy: boolean
   /** The cluster in one line. */
   readonly summary: string
-  /** Two diagnoses with the same state have the same members down, and the same kind of advice. */
+  /** Two diagnoses with the same state have the same members down, and the same kind of advice. "" if it is unknown. */
   readonly state: string
   /** What is wrong and what to do, the most urgent first. */
   readonly advice: readonly string[]

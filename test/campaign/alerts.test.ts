@@ -283,14 +283,6 @@ test('a yes from the terminal starts nothing on a cluster that has changed', asy
   await world.lab.startHost('h3')
 })
 
-test('with a host that is silent the diagnosis comes first', async () => {
-  await world.lab.freeze('h3')
-  const ahead = await heard(/^🔔 Alert etcdMembersDown.*etcd-3 does not answer.*is being planned/s)
-  expect(await heard(/^✋ etcdMembersDown/)).toMatchObject({ thread: ahead.id })
-  await world.lab.thaw('h3')
-  await heard(/Nothing was started/)
-})
-
 test('a label is a checked input, and an unknown cluster is named', async () => {
   const slow = firing({ alertname: 'MemberSlow', cluster: 'demo', member: 'etcd-9; reboot' })
   await receiver.send(slow, firing({ alertname: 'etcdNoLeader', cluster: 'dmeo' }))

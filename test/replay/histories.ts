@@ -413,7 +413,7 @@ export interface Recorded {
   readonly history: unknown
 }
 
-/** Returns all histories in `histories/`, those of older versions too. The packed ones are runs of the library on real etcd, named by their commit. */
+/** Returns all histories in `histories/`, those of older versions too. The packed ones are runs on real etcd. Those of released versions are named by their commit. */
 export function recordedHistories(): readonly Recorded[] {
   const files = readdirSync(directory).filter((name) => /\.json(\.gz)?$/.test(name))
   return files.toSorted().map((file) => {

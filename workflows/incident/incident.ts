@@ -113,7 +113,7 @@ export class Incident {
     const seen = await this.#unlessAnswered(this.#diagnose(loaded))
     if (seen === undefined) return undefined
     this.seen = seen
-    this.#hadFault ||= !seen.healthy
+    this.#hadFault ||= !seen.healthy && seen.state !== ''
     const finding = findingOf(seen, { target, alerts, done: this.#done, hadFault: this.#hadFault })
     if (finding.kind === 'over') return finding
     const byHand = (...more: readonly string[]): Offer => ({

@@ -26,6 +26,9 @@ describeOnHosts('an alert, with two of three hosts off', () => {
     await receiver.send(firing({ alertname: 'etcdInsufficientMembers', cluster: 'demo' }))
     await until('the incident', async () => (await openRuns('quorateIncident')).length > 0)
     const incident = runWithId(world.connection, (await openRuns('quorateIncident'))[0]?.id ?? '')
+    const isAhead = async () =>
+      (await incident.status()).view.steps.some(({ note }) => note?.endsWith('is being planned.'))
+    await until('the diagnosis, ahead of the plan', isAhead)
     const { approval } = await waitingOf(incident, 240_000)
     process.stderr.write(`Asked ${Date.now() - sentMs} ms after the webhook.\n`)
     expect(approval?.message).toMatch(/Way: survivor.*you confirm that etcd is off on h2, h3/s)
