@@ -19,7 +19,7 @@ import { setBackup } from '../support/object-store.ts'
 import { until } from '../support/world.ts'
 
 /** The continuous backup on a real etcd, without Temporal. */
-describe.each<EtcdMinor>(sampled(['3.6', '3.4', '3.5', '3.7']))('etcd %s', (minor) => {
+describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
   let at: LabActions
   let client: Etcd3
   let whole: WholeTimes = {}

@@ -117,9 +117,15 @@ export function keyspaceOver(channel: Channel, change: SendChange, signal: Abort
       return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
     },
     async *list(range, revision) {
+      // From 3.7 on, etcd leaves out the leases together with the values. `test/process/changes.test.ts` shows it.
+      const { version } = z.object({ version: z.string() }).parse(await read('Status', {}))
+      const keysOnly = /^3\.[0-6]\./.test(version)
+      const ask = (key: Buffer, limit: number) =>
+        kv.range({ ...range, key, revision, limit, keys_only: keysOnly })
       for (let { key } = range; ;) {
+        // A page with large values exceeds the 16 MiB of an answer. Ten values of etcd's default limit fit.
         const page = rangeAnswer.parse(
-          await kv.range({ ...range, key, revision, keys_only: true, limit: pageKeys }),
+          await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10))),
         )
         yield* page.kvs
         const last = page.kvs.at(-1)
