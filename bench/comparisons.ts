@@ -11,12 +11,14 @@ import { median } from './events.ts'
 import { lookPlaybook } from './look.ts'
 import { type Figure, type Figures, timed, untilFirstWrite, whileWriting } from './measure.ts'
 import { allAtOnce, RUNS, WAIT_MS } from './scale.ts'
+import { type StoredHour, storeHour } from './stored-hour.ts'
 import { untilIdle } from './usage.ts'
 import { command, peersDirectory, type World } from './world.ts'
 
 export interface Bench {
   readonly world: World
   readonly data: BenchData
+  readonly say: (line: string) => void
   /** Missing if Ansible could not be installed. */
   readonly ansible?: Playbook
 }
@@ -80,7 +82,7 @@ export const procedures = {
       return whileWriting(world.lab, [['h3', 'h4']], work)
     }
     return {
-      title: 'move of a member with 540 MB',
+      title: 'move of a member',
       methods: {
         bash: () => measured(() => world.bash('move.sh', 'h3', 'h4')),
         [alike]: () => measured(() => world.alike(17, 'move.sh', 'h3', 'h4')),
@@ -88,10 +90,9 @@ export const procedures = {
           measured(() => world.quorate('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })),
       },
       comparisons: [
-        { figure: 'downtime of a member', peer: 'bash', goal: '0.8', limit: alike },
-        { figure: 'downtime of a member', peer: alike },
-        { figure: 'whole run', peer: 'bash', goal: '1.0', limit: alike },
-        { figure: 'whole run', peer: alike },
+        { figure: 'whole run', peer: 'bash', goal: '1.1', limit: alike },
+        { figure: 'downtime of a member', peer: 'bash', goal: '1.0', limit: alike },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.5', limit: alike },
       ],
     }
   },
@@ -111,29 +112,53 @@ export const procedures = {
           measured(() => world.quorate('etcd-rolling-upgrade', { version, soak: '0s', ask: 'false' })),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: '1.0', limit: alike },
-        { figure: 'whole run', peer: alike },
+        { figure: 'whole run', peer: 'bash', goal: '1.1', limit: alike },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.5', limit: alike },
       ],
     }
   },
 
   restore({ world, data }: Bench): Procedure {
-    const measured = async (work: Work) => {
+    const measured = async (work: (onYes: () => void) => Promise<unknown>) => {
       await data.loseQuorum()
       return untilFirstWrite(world.lab, work)
     }
-    const inputs = { snapshotHost: 'h1', snapshotPath: snapshot, approved: 'true', stable: '0s' }
+    const inputs = { snapshotHost: 'h1', snapshotPath: snapshot, stable: '0s' }
     return {
       title: 'restore from a snapshot',
       methods: {
         bash: () => measured(() => world.bash('restore.sh', 'h1', snapshot)),
-        [alike]: () => measured(() => world.alike(12, 'restore.sh', 'h1', snapshot)),
-        Quorate: () => measured(() => world.quorate('etcd-restore-snapshot', inputs)),
+        [alike]: () =>
+          measured(async (onYes) => {
+            await world.bash('restore-stage.sh', 'h1', snapshot)
+            onYes()
+            await world.alike(6, 'restore-staged.sh')
+          }),
+        Quorate: () => measured((onYes) => world.execute('etcd-restore-snapshot', inputs, onYes)),
       },
-      comparisons: [
-        { figure: 'first write', peer: 'bash', goal: '1.0', limit: alike },
-        { figure: 'first write', peer: alike },
-      ],
+      comparisons: [{ figure: 'first write', peer: 'bash', goal: '0.7', limit: alike }],
+    }
+  },
+
+  s3({ world, data, say }: Bench): Procedure {
+    let stored: Promise<StoredHour> | undefined
+    const measured = async (work: (hour: StoredHour, onYes: () => void) => Promise<unknown>) => {
+      const hour = await (stored ??= data.reset('3.6').then(() => storeHour(world, say)))
+      await data.loseQuorum()
+      hour.use()
+      return untilFirstWrite(world.lab, (onYes) => work(hour, onYes))
+    }
+    return {
+      title: 'restore from S3 with an hour of changes',
+      methods: {
+        bash: () => measured(({ curl }) => world.bash('restore-s3.sh', 'h1', snapshot, ...curl)),
+        Quorate: () =>
+          measured(async (_, onYes) => {
+            const { wholeUntil } = await world.execute('etcd-restore-snapshot', { stable: '0s' }, onYes)
+            if (wholeUntil === '') throw new Error('The changes were not restored.')
+          }),
+      },
+      comparisons: [{ figure: 'first write', peer: 'bash', goal: '0.7' }],
     }
   },
 
@@ -160,8 +185,8 @@ export const procedures = {
         ...(ansible && { Ansible: () => measured((times) => ansible(playbook(times))) }),
       },
       comparisons: [
-        { figure: 'one step', peer: 'ssh', goal: '1.0', limit: bareLook },
-        { figure: 'one step', peer: 'Ansible', goal: '0.1', limit: bareLook },
+        { figure: 'one step', peer: 'ssh', limit: bareLook },
+        { figure: 'one step', peer: 'Ansible', limit: bareLook },
         { figure: 'one step', peer: 'Temporal alone' },
         { figure: 'one step', peer: bareLook },
       ],
@@ -187,7 +212,7 @@ export const procedures = {
       },
       comparisons: [
         { figure: 'time to exit', peer: 'empty Node', quorate: 'quorate --help', goal: '+ 0.1 s' },
-        { figure: 'time to exit', peer: 'empty Node', quorate: 'quorate lint runbooks', goal: '+ 0.7 s' },
+        { figure: 'time to exit', peer: 'empty Node', quorate: 'quorate lint runbooks' },
       ],
     }
   },
@@ -214,7 +239,7 @@ export const procedures = {
         },
       },
       comparisons: [
-        { figure: 'first step of 95 %', peer: 'Temporal alone', goal: '5 s' },
+        { figure: 'first step of 95 %', peer: 'Temporal alone' },
         { figure: 'memory of the worker', peer: 'Temporal alone', goal: '500 MB' },
       ],
     }

@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient, type LabMemberStatus } from '../lab/etcd-client.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
-import { runOn } from './world.ts'
+import { pkiDir } from '../lab/hosts/member.ts'
+import { runOn } from './run-on.ts'
 
 /** A snapshot of the cluster on h1. */
 export const snapshot = '/var/lib/bench/snapshot.db'
@@ -19,10 +20,10 @@ export interface BenchData {
 export type Minor = '3.5' | '3.6'
 
 /**
- * The first reset to a version fills a cluster until each data directory has 540 MB, and keeps a copy of them on the
- * hosts. The 3.6 cluster also gets its snapshot then.
+ * The first reset to a version fills a cluster until each database has 309 MB, or so many times as much, and keeps a copy of
+ * the data on the hosts. A large copy takes the place of that of the other version.
  */
-export function createData(lab: HostsLab, say: (line: string) => void): BenchData {
+export function createData(lab: HostsLab, times: number, say: (line: string) => void): BenchData {
   const members = Object.values(lab.members)
   const inventory = readFileSync(lab.inventory, 'utf8')
   const onAll = (hosts: readonly string[], script: string) =>
@@ -37,8 +38,11 @@ export function createData(lab: HostsLab, say: (line: string) => void): BenchDat
     say(`filling a cluster of etcd ${version}`)
     await clean(version)
     await onAll(members, `install -d -m 0700 -o etcd -g etcd ${DATA}\nsystemctl start etcd`)
-    await fill(lab)
-    if (minor === '3.6') await lab.etcdctl('h1', 'snapshot', 'save', snapshot)
+    if (times > 1) {
+      await onAll(members, `rm -rf ${SAVED}/3.*\nfstrim /var/lib`)
+      filled.clear()
+    }
+    await fill(lab, times * TRANSACTIONS)
     await onAll(members, `systemctl stop etcd\nmv ${DATA} ${SAVED}/${version}`)
     const { stdout } = await lab.run('h1', ['du', '-sm', `${SAVED}/${version}`])
     say(`each member has ${stdout.split('\t')[0]} MB`)
@@ -56,9 +60,8 @@ export function createData(lab: HostsLab, say: (line: string) => void): BenchDat
     reset,
     async loseQuorum() {
       await reset('3.6')
+      await runOn(lab, 'h1', `${ETCDCTL} snapshot save ${snapshot}\nsync -f ${snapshot}`)
       await onAll(['h2', 'h3'], `systemctl stop etcd\nrm -r ${DATA}`)
-      // Or the first tool to run would wait for the disk, and the others not.
-      await runOn(lab, 'h1', `cat ${snapshot} >/dev/null`)
       while ((await statusOf(lab, 'h1')).leader !== '0') await sleep(50)
     },
   }
@@ -66,6 +69,7 @@ export function createData(lab: HostsLab, say: (line: string) => void): BenchDat
 
 const DATA = '/var/lib/etcd'
 const SAVED = '/var/lib/bench'
+const ETCDCTL = `/opt/etcd/current/etcdctl --endpoints=https://$(hostname -I | cut -d " " -f 1):2379 --cacert=${pkiDir}/ca.crt --cert=${pkiDir}/server.crt --key=${pkiDir}/server.key`
 
 /**
  * Keeps the configuration of the host at the first call, and restores it at later ones. Finished jobs of Quorate stay,
@@ -76,11 +80,13 @@ if [ ! -e ${SAVED} ]; then
   mkdir ${SAVED}
   cp -a /etc/etcd /etc/systemd/system ${SAVED}
 fi
-rm -rf ${DATA} ${DATA}.* /etc/etcd /etc/systemd/system /run/systemd/system/etcd.service
+rm -rf ${DATA} ${DATA}.* ${SAVED}/*.db /etc/etcd /etc/systemd/system /run/systemd/system/etcd.service
 cp -a ${SAVED}/etcd /etc
 cp -a ${SAVED}/system /etc/systemd
 [ ! -e /var/lib/quorate ] || find /var/lib/quorate -mindepth 1 -maxdepth 1 ! -name jobs -exec rm -r {} +
-systemctl daemon-reload`
+systemctl daemon-reload
+sync -f /var/lib
+fstrim /var/lib`
 
 /** Returns the full version that a lab has of a minor version of etcd. */
 export function versionOf({ versions }: HostsLab, minor: Minor): string {
@@ -89,13 +95,12 @@ export function versionOf({ versions }: HostsLab, minor: Minor): string {
   return version
 }
 
-/** Writes 200 MB of random values. */
-async function fill(lab: HostsLab): Promise<void> {
+async function fill(lab: HostsLab, transactions: number): Promise<void> {
   let next = 0
   const work = async (host: string): Promise<void> => {
     const client = createEtcdClient(lab.host(host).endpoint, lab.tls)
     try {
-      while (next < TRANSACTIONS) {
+      while (next < transactions) {
         const number = next++
         const text = randomBytes(KEYS * 3072).toString('base64')
         const entry = (key: number) =>
@@ -109,6 +114,7 @@ async function fill(lab: HostsLab): Promise<void> {
   await Promise.all(Object.values(lab.members).flatMap((host) => [work(host), work(host), work(host)]))
 }
 
+/** So many write 200 MB of random values. */
 const TRANSACTIONS = 1600
 /** The keys in a transaction. */
 const KEYS = 32

@@ -1,5 +1,5 @@
 // Compares Quorate with bash, Ansible and Temporal alone on the same hosts: `npm run bench`. Needs Linux and root. A round
-// takes about ten minutes on two cores.
+// in all settings takes about 40 minutes on two cores.
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
@@ -9,8 +9,9 @@ import { LOOKS, type Procedure, procedures } from './comparisons.ts'
 import { createData } from './data.ts'
 import { median } from './events.ts'
 import { lookRunbook } from './look.ts'
-import type { Figure, Figures } from './measure.ts'
+import { type Figure, type Figures, withMemory } from './measure.ts'
 import { scaleRunbook } from './scale.ts'
+import { type Setting, settings } from './settings.ts'
 import { startWorld } from './world.ts'
 
 interface Result {
@@ -39,29 +40,52 @@ interface Row {
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
-const { names, rounds, json, profile, postgres } = readArguments()
-const world = await startWorld({
-  runbooks: [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook],
-  profile,
-  postgres,
-  say,
-})
-try {
-  const ansible = await prepareAnsible(world, say).catch((error: unknown) => {
-    say(`Ansible is left out: ${messageOf(error)}`)
-    return undefined
-  })
-  const data = createData(world.lab, say)
-  // The connections of Quorate are open before the first measurement, as those of bash and Ansible are.
-  await data.reset('3.6')
-  await world.quorate('etcd-inspect', {})
-  const chosen = names.map((name) => procedures[name]({ world, data, ...(ansible && { ansible }) }))
-  const results = await measure(chosen)
-  const rows = chosen.flatMap((procedure) => rowsOf(procedure, results))
-  if (json) console.log(JSON.stringify({ rounds, rows, results }, undefined, 2))
-  else printTable(rows)
-} finally {
-  await world.close()
+/** In other settings than the plain one, only these are compared, and only with bash. */
+const everywhere: readonly string[] = ['move', 'upgrade', 'restore']
+
+const { names, places, rounds, json, profile, postgres, only } = readArguments()
+const [rows, results]: [Row[], Result[]] = [[], []]
+for (const setting of places) await compareIn(setting)
+if (json) console.log(JSON.stringify({ rounds, rows, results }, undefined, 2))
+else printTable()
+
+async function compareIn(setting: Setting): Promise<void> {
+  const isPlain = setting === settings.plain
+  const here = names.filter((name) => isPlain || everywhere.includes(name))
+  if (here.length === 0) return
+  const runbooks = [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook]
+  const world = await startWorld({ setting, runbooks, profile, postgres, say })
+  try {
+    const ansible = here.some((name) => name === 'restart' || name === 'look')
+      ? await prepareAnsible(world, say).catch((error: unknown) =>
+          say(`Ansible is left out: ${messageOf(error)}`),
+        )
+      : undefined
+    const data = createData(world.lab, setting.times, say)
+    // The connections of Quorate are open before the first measurement, as those of bash and Ansible are.
+    await data.reset('3.6')
+    await world.quorate('etcd-inspect', {})
+    const wanted = only ?? (isPlain ? undefined : ['bash', 'Quorate'])
+    for (const name of here) {
+      const { title, methods, comparisons } = procedures[name]({
+        world,
+        data,
+        say,
+        ...(ansible && { ansible }),
+      })
+      const procedure = {
+        title: [title, setting.title].filter(Boolean).join(', '),
+        methods: Object.fromEntries(
+          Object.entries(methods).filter(([method]) => wanted?.includes(method) ?? true),
+        ),
+        comparisons,
+      }
+      results.push(...(await measure(procedure, world.workerPid)))
+      rows.push(...rowsOf(procedure), ...(setting.times > 1 ? growthOf(title, procedure.title) : []))
+    }
+  } finally {
+    await world.close()
+  }
 }
 
 function readArguments() {
@@ -69,6 +93,8 @@ function readArguments() {
     allowPositionals: true,
     options: {
       rounds: { type: 'string', default: '3' },
+      on: { type: 'string', default: Object.keys(settings).join() },
+      only: { type: 'string' },
       json: { type: 'boolean', default: false },
       profile: { type: 'boolean', default: false },
       postgres: { type: 'boolean', default: false },
@@ -76,35 +102,67 @@ function readArguments() {
   })
   const known = Object.keys(procedures).filter((name): name is keyof typeof procedures => name in procedures)
   const rounds = Number(values.rounds)
-  if (!positionals.every((name) => name in procedures) || !Number.isInteger(rounds) || rounds < 1) {
-    say(`Usage: npm run bench -- [${known.join(' | ')}] [--rounds N] [--postgres] [--profile] [--json]`)
+  const on = values.on.split(',')
+  const isKnown = positionals.every((name) => name in procedures) && on.every((name) => name in settings)
+  if (!isKnown || !Number.isInteger(rounds) || rounds < 1) {
+    say(
+      `Usage: npm run bench -- [${known.join(' | ')}] [--on ${Object.keys(settings).join()}] [--only METHOD,…] [--rounds N] [--postgres] [--profile] [--json]`,
+    )
     process.exit(2)
   }
   const names = positionals.length === 0 ? known : known.filter((name) => positionals.includes(name))
-  return { ...values, names, rounds }
+  const places = Object.entries(settings).flatMap(([name, setting]) => (on.includes(name) ? [setting] : []))
+  return { ...values, names, places, rounds, only: values.only?.split(',') }
 }
 
 /** Measures all methods one after another in each round, so that a busy moment affects all of them. */
-async function measure(chosen: readonly Procedure[]): Promise<readonly Result[]> {
-  const results: Result[] = []
-  for (const { title, methods } of chosen)
-    for (let round = 1; round <= rounds; round++)
-      for (const [method, run] of Object.entries(methods)) {
-        const figures = await run()
-        const load = loadavg()[0] ?? NaN
-        results.push({ procedure: title, method, figures, load })
-        const texts = Object.entries(figures).map(([figure, value]) => `${figure} ${withUnit(figure, value)}`)
-        say(`round ${round} of ${rounds}, ${title}, ${method}: ${texts.join(', ')} (load ${load.toFixed(1)})`)
-      }
+async function measure({ title, methods }: Procedure, worker: number): Promise<readonly Result[]> {
+  const measured: Result[] = []
+  for (let round = 1; round <= rounds; round++)
+    for (const [method, run] of Object.entries(methods)) {
+      const figures = await (method === 'Quorate' ? withMemory(worker, run) : run())
+      const load = loadavg()[0] ?? NaN
+      measured.push({ procedure: title, method, figures, load })
+      const texts = Object.entries(figures).map(([figure, value]) => `${figure} ${withUnit(figure, value)}`)
+      say(`round ${round} of ${rounds}, ${title}, ${method}: ${texts.join(', ')} (load ${load.toFixed(1)})`)
+    }
+  return measured
+}
+
+function valuesIn(procedure: string, method: string, figure: Figure): readonly number[] {
   return results
+    .filter((result) => result.procedure === procedure && result.method === method)
+    .map(({ figures }) => figures[figure] ?? NaN)
+}
+
+/** Compares the worker's memory with that in the plain setting, if that was measured too. */
+function growthOf(plain: string, procedure: string): readonly Row[] {
+  const figure = 'memory of the worker'
+  const [peerValue, quorateValue] = [
+    median(valuesIn(plain, 'Quorate', figure)),
+    median(valuesIn(procedure, 'Quorate', figure)),
+  ]
+  const ratio = quorateValue / peerValue
+  if (Number.isNaN(ratio)) return []
+  const peer = 'Quorate with 309 MB'
+  return [
+    {
+      procedure,
+      figure,
+      peer,
+      peerValue,
+      quorate: 'Quorate',
+      quorateValue,
+      ratio,
+      ratios: [ratio],
+      goal: '1.25',
+    },
+  ]
 }
 
 /** Returns the medians of all rounds. Comparisons with a peer that was left out are missing. */
-function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): readonly Row[] {
-  const valuesOf = (method: string, figure: Figure): readonly number[] =>
-    results
-      .filter((result) => result.procedure === title && result.method === method)
-      .map(({ figures }) => figures[figure] ?? NaN)
+function rowsOf({ title, comparisons }: Procedure): readonly Row[] {
+  const valuesOf = (method: string, figure: Figure) => valuesIn(title, method, figure)
   return comparisons
     .map(({ figure, peer, quorate = 'Quorate', goal, limit }) => {
       const [ofPeer, ofQuorate] = [valuesOf(peer, figure), valuesOf(quorate, figure)]
@@ -120,13 +178,14 @@ function rowsOf({ title, comparisons }: Procedure, results: readonly Result[]): 
         ratio,
         ratios: ofQuorate.map((value, round) => value / (ofPeer[round] ?? NaN)).toSorted((a, b) => a - b),
         ...(goal && { goal }),
-        ...(limit && { limit: median(valuesOf(limit, figure)) / peerValue }),
+        ...(limit &&
+          valuesOf(limit, figure).length > 0 && { limit: median(valuesOf(limit, figure)) / peerValue }),
       }
     })
     .filter(({ ratio }) => !Number.isNaN(ratio))
 }
 
-function printTable(rows: readonly Row[]): void {
+function printTable(): void {
   console.log(
     `${cpus()[0]?.model ?? 'unknown'}, ${cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds\n`,
   )

@@ -1,11 +1,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import process from 'node:process'
 import type { Client } from '@temporalio/client'
 import { preparePostgres } from '../audit/record/postgres.ts'
 import { onlyServer, startWorkerProcess } from '../cli/worker-process.ts'
 import { openConnection } from '../client/connection.ts'
+import { connect, type CurrentRun, type NamedValues } from '../client/index.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startHostsLab } from '../lab/hosts/lab.ts'
 import { packageRoot } from '../lab/layout.ts'
@@ -17,6 +18,10 @@ import { startTemporal } from '../lab/temporal.ts'
 import { startTemporalOnPostgres } from '../lab/temporal-postgres.ts'
 import { attributeNames } from '../worker/search-attributes.ts'
 import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
+import { connectBy } from './link.ts'
+import { preparePeers } from './prepare-peers.ts'
+import type { Setting } from './settings.ts'
+import { lastTimeline } from './timeline.ts'
 import { processorMs } from './usage.ts'
 
 /** Hosts with a cluster that Quorate and the scripts in `peers/` can change. */
@@ -37,13 +42,17 @@ export interface World {
   alike(steps: number, script: string, ...args: readonly string[]): Promise<void>
   /** Runs a runbook with `quorate run`. Throws unless the run succeeds. */
   quorate(runbook: string, inputs: Readonly<Record<string, string>>): Promise<void>
+  /** Runs a runbook from this process, and returns its outputs. `beforeYes` is called before each question is approved. */
+  execute(runbook: string, inputs: NamedValues, beforeYes?: () => void): Promise<NamedValues>
+  closeWith(closer: () => Promise<unknown>): void
   close(): Promise<void>
 }
 
 export interface WorldOptions {
+  readonly setting: Setting
   /** The texts of more runbooks. */
   readonly runbooks: readonly string[]
-  /** After each run, prints how long each step took and how much processor time was used. */
+  /** After each run, prints when each step began, how long it took, and how much processor time was used. */
   readonly profile: boolean
   /** Uses the real Temporal server instead of the dev server, and keeps its data and the record in Postgres. */
   readonly postgres: boolean
@@ -56,7 +65,9 @@ export const command = join(packageRoot(), 'cli', 'bootstrap.mjs')
 /** The port at which every member tells its health without TLS. */
 export const healthPort = 2381
 
-export async function startWorld({ runbooks, profile, postgres, say }: WorldOptions): Promise<World> {
+export async function startWorld(options: WorldOptions): Promise<World> {
+  const { setting, runbooks, profile, postgres, say } = options
+  const { link, times } = setting
   const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
   const closers: (() => Promise<unknown>)[] = [
     async () => rmSync(directory, { recursive: true, force: true }),
@@ -65,14 +76,20 @@ export async function startWorld({ runbooks, profile, postgres, say }: WorldOpti
     for (const closer of closers.splice(0).toReversed()) await closer()
   }
   try {
-    const lab = await startHostsLab({
+    const started = await startHostsLab({
       directory: join(directory, 'lab'),
       version: '3.6',
       versions: ['3.5'],
-      environment: { ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${healthPort}` },
+      spares: link === 'bastion' ? 3 : 2,
+      diskGiB: 4 * times,
+      environment: {
+        ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${healthPort}`,
+        ...(times > 1 && { ETCD_QUOTA_BACKEND_BYTES: String(8 * 2 ** 30) }),
+      },
       onProgress: say,
     })
-    closers.push(() => lab.stop())
+    closers.push(() => started.stop())
+    const lab = await connectBy(link, started)
     const finder = createBinaryFinder({ onProgress: say })
     const { path: binary } = await finder.temporal()
     const [logFile, databaseFile] = [join(directory, 'temporal.log'), join(directory, 'temporal.db')]
@@ -100,11 +117,24 @@ export async function startWorld({ runbooks, profile, postgres, say }: WorldOpti
     const bare = await startBareWorker(connection, directory, lab)
     closers.push(async () => bare.stop())
     const used = () => ({ worker: processorMs(workerPid), temporal: processorMs(temporal.pid() ?? 0) })
-    const peerEnvironment = await preparePeers(lab, directory, dirname((await finder.etcd('3.6')).etcdctl))
+    const programs = dirname((await finder.etcd('3.6')).etcdctl)
+    const peerEnvironment = await preparePeers(lab, { directory, programs, link })
+    const person = await connect({ by: 'bench', settings: onlyServer({}, temporal.address) })
+    closers.push(() => person.close())
     const quorateEnvironment = {
       ...onlyServer(process.env, temporal.address),
       QUORATE_HOME: directory,
       QUORATE_RUNBOOKS: own,
+    }
+    const profiled = async <Value>(work: () => Promise<Value>): Promise<Value> => {
+      const before = used()
+      const value = await work()
+      const after = used()
+      if (profile)
+        say(
+          `${await lastTimeline(connection.client)}\nProcessor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`,
+        )
+      return value
     }
     const bash = async (script: string, args: readonly string[], proofs: boolean): Promise<void> => {
       const env = { ...process.env, ...peerEnvironment, PROOFS: proofs ? 'yes' : '' }
@@ -128,17 +158,27 @@ export async function startWorld({ runbooks, profile, postgres, say }: WorldOpti
       async quorate(runbook, inputs) {
         const given = Object.entries(inputs).map(([name, value]) => `--input=${name}=${value}`)
         const args = [command, 'run', runbook, `--cluster=${lab.cluster}`, ...given]
-        const before = used()
-        const shown = await runCommand(process.execPath, args, {
-          timeoutMs: TIMEOUT_MS,
-          env: quorateEnvironment,
-        })
-        const after = used()
-        if (profile)
-          say(
-            `${shown}Processor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`,
-          )
+        await profiled(() =>
+          runCommand(process.execPath, args, { timeoutMs: TIMEOUT_MS, env: quorateEnvironment }),
+        )
       },
+      execute: (runbook, inputs, beforeYes) =>
+        profiled(async () => {
+          const id = await person.start(runbook, { cluster: lab.cluster, ...inputs })
+          let last: CurrentRun | undefined
+          for await (const run of person.follow(id)) {
+            const { waiting } = run
+            if (waiting && waiting.ask !== last?.waiting?.ask) {
+              if (!waiting.offers.includes('approve')) throw new Error(`${id} failed: ${waiting.message}`)
+              beforeYes?.()
+              await person.decide(run, 'approve')
+            }
+            last = run
+          }
+          if (last?.outputs === undefined) throw new Error(`${id} failed: ${last?.failure}`)
+          return last.outputs
+        }),
+      closeWith: (closer) => void closers.push(closer),
       close,
     }
   } catch (error) {
@@ -147,65 +187,9 @@ export async function startWorld({ runbooks, profile, postgres, say }: WorldOpti
   }
 }
 
-const TIMEOUT_MS = 5 * 60_000
+const TIMEOUT_MS = 20 * 60_000
 
 async function recordIn(postgres: PostgresServer): Promise<{ readonly QUORATE_AUDIT: string }> {
   await preparePostgres(await postgres.createDatabase('record'), 'worker')
   return { QUORATE_AUDIT: postgres.url('record', 'worker') }
-}
-
-/**
- * Lets this machine and each host connect to the hosts with SSH by their names, and keeps the connections open. Returns
- * the variables for the scripts.
- */
-async function preparePeers(
-  lab: HostsLab,
-  directory: string,
-  programs: string,
-): Promise<Readonly<Record<string, string>>> {
-  const ssh = join(lab.directory, 'ssh')
-  const [backups, configuration] = [join(directory, 'backups'), join(directory, 'ssh-config')]
-  mkdirSync(backups)
-  writeFileSync(configuration, sshConfiguration(lab, ssh, directory))
-  for (const { name } of lab.hosts) {
-    await runOn(lab, name, `install -d -m 0700 ${ROOT_SSH}`)
-    await lab.writeFile(name, `${ROOT_SSH}/config`, sshConfiguration(lab, ROOT_SSH, ROOT_SSH))
-    for (const file of ['id_ed25519', 'known_hosts'])
-      await lab.writeFile(name, `${ROOT_SSH}/${file}`, readFileSync(join(ssh, file), 'utf8'))
-    await runOn(lab, name, `chmod 0600 ${ROOT_SSH}/*`)
-    await runCommand('ssh', ['-F', configuration, name, 'true'], { timeoutMs: TIMEOUT_MS })
-  }
-  const pki = join(lab.directory, 'pki')
-  const members = Object.values(lab.members).map((host) => `https://${lab.host(host).endpoint}`)
-  return {
-    ...Object.fromEntries(lab.hosts.map(({ name, address }) => [name, address])),
-    PATH: [programs, process.env['PATH']].join(delimiter),
-    SSH_CONFIG: configuration,
-    BINARIES: join(lab.directory, 'binaries'),
-    BACKUPS: backups,
-    ETCDCTL_ENDPOINTS: members.join(','),
-    ETCDCTL_CACERT: join(pki, 'ca.crt'),
-    ETCDCTL_CERT: join(pki, 'client.crt'),
-    ETCDCTL_KEY: join(pki, 'client.key'),
-  }
-}
-
-const ROOT_SSH = '/root/.ssh'
-
-/** The cipher is the fastest one on processors with AES instructions, and not the default of OpenSSH. */
-const sshConfiguration = (lab: HostsLab, keys: string, sockets: string): string => `Host *
-  User ops
-  IdentityFile ${keys}/id_ed25519
-  UserKnownHostsFile ${keys}/known_hosts
-  Ciphers aes128-gcm@openssh.com
-  ControlMaster auto
-  ControlPath ${sockets}/%h
-  ControlPersist yes
-  ServerAliveInterval 10
-${lab.hosts.map(({ name, address }) => `Host ${name}\n  HostName ${address}\n`).join('')}`
-
-/** Runs a shell script on a host as root, without the network. Throws if it fails. */
-export async function runOn(lab: HostsLab, host: string, script: string): Promise<void> {
-  const { code, stderr } = await lab.run(host, ['sh', '-c', `set -e\n${script}`])
-  if (code !== 0) throw new Error(`A script of the benchmark failed on lab host ${host}: ${stderr.trim()}`)
 }

@@ -19,6 +19,18 @@ proofs() { [ -n "${PROOFS:-}" ]; }
 # on HOST SCRIPT: runs a script on a host as root.
 on() { ssh -F "$SSH_CONFIG" "$1" "sudo sh -c $(printf %q "$2")"; }
 
+# Behind a bastion, which GATE names, etcd's clients run there.
+if [ -n "${GATE:-}" ]; then
+  at_gate() {
+    local name words=("PATH=/opt/etcd/current:/usr/bin")
+    for name in "${!ETCDCTL_@}"; do words+=("$name=${!name}"); done
+    ssh -n -F "$SSH_CONFIG" "$GATE" "sudo env $(printf '%q ' "${words[@]}" "$@")"
+  }
+  etcdctl() { at_gate etcdctl "$@"; }
+  etcdutl() { at_gate etcdutl "$@"; }
+  curl() { at_gate curl "$@"; }
+fi
+
 # Prints a script that stops etcd. With proofs it also ends etcd's last wait as Quorate does, so that this does not hide
 # what the proofs cost.
 stop_etcd() {

@@ -58,6 +58,8 @@ export interface HostsLabOptions {
    * the bastion's SSH server, no SSH between hosts, a login that prints, and a disk for etcd alone. Default false.
    */
   readonly company?: boolean
+  /** The size of each host's disk. It takes only the room that is used. Default 4. */
+  readonly diskGiB?: number
   /** The name of the cluster in the inventory. Default `demo`. */
   readonly cluster?: string
   /** False configures no etcd, and the inventory has no members. Default true. */
@@ -162,6 +164,7 @@ function recordOf(options: HostsLabOptions, made: Made): HostsLabRecord {
     tls,
     ipv6,
     company,
+    diskGiB: options.diskGiB ?? 4,
     unitDirectory: options.unitDirectory ?? '/usr/lib/systemd/system',
     versions: binaries.map(({ version }) => version),
     ...(kubernetes && { kubernetes: kubernetes.programs.version }),

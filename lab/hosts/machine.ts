@@ -85,7 +85,7 @@ export async function makeDisks(lab: HostsLabRecord, host: RecordedHost): Promis
   const { disk, etcdDisk } = machinePlaces(lab.directory, host.name)
   const quick = ['-q', '-F', '-m', '0', '-E', 'lazy_itable_init=1,lazy_journal_init=1']
   const make = (...words: readonly string[]) =>
-    runCommand('mkfs.ext4', [...quick, ...words, '4G'], { timeoutMs: 60_000 })
+    runCommand('mkfs.ext4', [...quick, ...words, `${lab.diskGiB}G`], { timeoutMs: 60_000 })
   await make('-d', join(lower, 'var/lib'), disk)
   if (lab.company && canRunEtcd(host)) await make(etcdDisk)
 }

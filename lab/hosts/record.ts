@@ -21,6 +21,8 @@ const record = z.object({
   ipv6: z.boolean().default(false),
   /** True if the hosts have the network and the logins of a company. */
   company: z.boolean().default(false),
+  /** The size of each disk. */
+  diskGiB: z.int().default(4),
   /** The versions of etcd on the hosts, such as `3.6.16`. The members run the first one. */
   versions: z.array(z.string()),
   /** The version of Kubernetes, if kubeadm set the hosts up. */

@@ -1,0 +1,51 @@
+// The way from this machine to the hosts. The clients that measure pass by a side port, as if they were near the cluster.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseDocument } from 'yaml'
+import { sidePorts } from '../lab/hosts/company.ts'
+import type { HostsLab } from '../lab/hosts/handle.ts'
+import { clientPort } from '../lab/hosts/member.ts'
+import { labNetwork } from '../lab/hosts/names.ts'
+import { packageRoot } from '../lab/layout.ts'
+import { runOn } from './run-on.ts'
+
+/** `far`: 50 ms there and back. `bastion`: only the SSH server of `gate` answers this machine. */
+export type Link = 'near' | 'far' | 'bastion'
+
+export const gate = 'h6'
+
+/** Sets the rules on the hosts, so that they end with the lab. Returns the lab as the measuring clients reach it. */
+export async function connectBy(link: Link, lab: HostsLab): Promise<HostsLab> {
+  if (link === 'near') return lab
+  const from = `-s ${labNetwork({ number: lab.number, ipv6: false }).gateway} -p tcp`
+  const delay = readFileSync(join(packageRoot(), 'bench', 'delay.py'), 'utf8')
+  for (const { name } of lab.hosts.filter((host) => host.name !== gate)) {
+    await lab.writeFile(name, '/root/delay.py', delay)
+    await runOn(
+      lab,
+      name,
+      `${link === 'far' ? 'systemd-run --quiet python3 /root/delay.py 7 50' : ''}
+      iptables -t nat -A PREROUTING ${from} --dport ${sidePorts.etcd} -j REDIRECT --to-ports ${clientPort}
+      for port in 22 ${clientPort}; do
+        iptables -A INPUT ${from} --dport $port -m conntrack ! --ctstate DNAT -j ${link === 'far' ? 'NFQUEUE --queue-num 7' : 'DROP'}
+      done`,
+    )
+  }
+  if (link === 'bastion') goThroughGate(lab)
+  const aside = (endpoint: string): string => endpoint.replace(/\d+$/, String(sidePorts.etcd))
+  return {
+    ...lab,
+    endpoints: lab.endpoints.map(aside),
+    host: (name) => ({ ...lab.host(name), endpoint: aside(lab.host(name).endpoint) }),
+  }
+}
+
+function goThroughGate({ inventory, cluster, hosts, spares }: HostsLab): void {
+  const document = parseDocument(readFileSync(inventory, 'utf8'))
+  for (const { name } of hosts) if (name !== gate) document.setIn(['hosts', name, 'ssh', 'via'], gate)
+  document.setIn(
+    ['clusters', cluster, 'spares'],
+    spares.filter((name) => name !== gate),
+  )
+  writeFileSync(inventory, document.toString())
+}

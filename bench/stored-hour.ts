@@ -1,0 +1,65 @@
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { PutObjectCommand } from '@aws-sdk/client-s3'
+import { collect, inOrder } from '../activities/common/in-order.ts'
+import { chainAt } from '../activities/etcd/changes/chain.ts'
+import { encodePiece, markOf } from '../activities/etcd/changes/piece.ts'
+import { setBackup, startStore } from '../lab/object-store.ts'
+import { provideStore } from '../lab/programs/store-programs.ts'
+import { textOf } from '../activities/common/given.ts'
+import type { World } from './world.ts'
+
+const SECONDS = 3600
+const WRITES_A_SECOND = 50
+const KEYS = 5000
+const Bucket = 'backups'
+
+export interface StoredHour {
+  /** Names the bucket in the inventory, which a reset has put back. */
+  use(): void
+  /** The arguments with which curl fetches the snapshot. */
+  readonly curl: readonly string[]
+}
+
+/**
+ * Takes a backup to SeaweedFS, and puts an hour of changes beside it: a piece for each second, with values of 1 KiB. They are
+ * made here with the encoder of the continuous backup, because a cluster would take an hour for them.
+ */
+export async function storeHour(world: World, say: (line: string) => void): Promise<StoredHour> {
+  await provideStore('seaweedfs', say)
+  const store = await startStore('seaweedfs', { parent: world.directory })
+  world.closeWith(() => store.stop())
+  const offsite = await store.place(Bucket)
+  const use = () => setBackup(world.lab.inventory, { places: { offsite } })
+  use()
+  const startMs = Date.now()
+  const { clusterId, revision, path } = await world.execute('etcd-backup', {})
+  const [from, endMs] = [Number(revision), Date.now()]
+  const start = { clusterId: textOf(clusterId), startMs, from }
+  const { directory } = chainAt({ host: '@offsite', directory: 'etcd' }, world.lab.cluster, start)
+  const put = async (second: number): Promise<void> => {
+    const revisions = Array.from({ length: WRITES_A_SECOND }, (_, at) => {
+      const number = second * WRITES_A_SECOND + at
+      const key = Buffer.from(`changed/${number % KEYS}`).toString('base64')
+      const event: [string, string, string, number] = [key, randomBytes(1024).toString('base64'), '0', 1]
+      return {
+        revision: from + number + 1,
+        afterMs: endMs + second,
+        beforeMs: endMs + second,
+        events: [event],
+      }
+    })
+    const last = from + (second + 1) * WRITES_A_SECOND
+    const end = { last, wholeMs: endMs + second, mark: markOf(revisions.at(-1)?.events ?? []) }
+    const { name, bytes } = await encodePiece(end, { revisions, leases: {} }, undefined)
+    await store.client.send(new PutObjectCommand({ Bucket, Key: join(directory, name), Body: bytes }))
+  }
+  await collect(inOrder(Array.from({ length: SECONDS }).keys(), 8, put))
+  const { accessKeyId, secretAccessKey } = await store.client.config.credentials()
+  const signed = ['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${accessKeyId}:${secretAccessKey}`]
+  const unsignedBody = ['--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD']
+  return {
+    use,
+    curl: [...signed, ...unsignedBody, `http://127.0.0.1:${store.port}/${Bucket}/${textOf(path)}`],
+  }
+}
