@@ -47,6 +47,8 @@ export async function whileWriting(
   )
   try {
     await sleep(AROUND_MS)
+    // The first gap is the time that the clients take to connect.
+    writer.forgetGaps()
     const wholeMs = await timed(work)
     await sleep(AROUND_MS)
     const downMs = meters.reduce((sum, meter) => sum + meter.stop().downMs, 0) / meters.length

@@ -45,6 +45,8 @@ export interface WritesVerification {
 /** A client that writes continuously, and remembers all acknowledged writes. */
 export interface Writer {
   figures(): WriterFigures
+  /** Counts the gaps from now on. */
+  forgetGaps(): void
   /** Stops after the pending requests. May be called again. */
   stop(): Promise<WriterFigures>
   /** The acknowledged keys with their revisions. */
@@ -57,7 +59,7 @@ export function startWriter(options: WriterOptions): Writer {
   const { endpoints, workers = 4, pauseMs = 5, timeoutMs = 1000, prefix = 'writer/', tls } = options
   const { connect = etcdWriterClient } = options
   const acknowledged = new Map<string, number>()
-  const gaps = createGapMeter(Date.now())
+  let gaps = createGapMeter(Date.now())
   const now = { failed: 0, writing: true }
 
   const work = async (worker: number): Promise<void> => {
@@ -90,6 +92,7 @@ export function startWriter(options: WriterOptions): Writer {
 
   return {
     figures: () => final ?? figures(),
+    forgetGaps: () => void (gaps = createGapMeter(Date.now())),
     acknowledged: () => acknowledged,
     async stop() {
       if (now.writing) {

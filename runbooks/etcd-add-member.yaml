@@ -66,7 +66,7 @@ steps:
   - phase: Start ${{ inputs.name }} as a learner
   - if: inputs.backup
     uses: etcd.backup
-    with: { orOnMember: true }
+    with: { onSpare: true, orOnMember: true }
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
   - id: add

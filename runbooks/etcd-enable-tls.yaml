@@ -52,6 +52,7 @@ steps:
   - phase: Try the settings on every host
   - if: inputs.backup
     uses: etcd.backup
+    with: { onSpare: true }
     onFailure: fail
   - id: trials # Every host tries the settings first, so that a problem shows before any member is stopped.
     if: steps.plan.trust

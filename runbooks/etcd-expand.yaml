@@ -69,6 +69,7 @@ steps:
     if: vars.unreachable
     steps:
       - uses: etcd.backup
+        with: { onSpare: true }
       - uses: etcd.member.update
       - uses: etcd.config.write
         with:

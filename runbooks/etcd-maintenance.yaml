@@ -78,7 +78,7 @@ steps:
     steps:
       - id: taken
         uses: etcd.backup
-        with: { beforeDefragment: true }
+        with: { onSpare: true, beforeDefragment: true }
       - set:
           backup: ${{ steps.taken.path }}
           backupHost: ${{ steps.taken.host }}

@@ -18,8 +18,8 @@ tests:
     expect:
       includes:
         - etcd.destination.check: { member: etcd-2, host: host-4, matching: true }
-        - etcd.backup: { avoid: host-2 }
         - dir.copy: { from: host-2, to: host-4, exact: false }
+        - etcd.backup: { avoid: host-2 }
         - service.stop: { host: host-2 }
         - dir.copy: { from: host-2, to: host-4, exact: true }
         - service.disable: { host: host-2 }

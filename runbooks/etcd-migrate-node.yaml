@@ -41,24 +41,24 @@ steps:
   - phase: Copy the data while the member runs
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
-  - parallel: # Another member gives the backup, so both can be done at the same time.
-      - id: backup
-        uses: etcd.backup
-        with:
-          avoid: ${{ vars.old.host }}
-      # The copy of a running member may be inconsistent. It only shortens the exact copy after the stop.
-      - id: warm
-        name: '${{ inputs.member }}: copy the data directory while it runs'
-        uses: dir.copy
-        with: { exact: false }
-        timeout: 4h
+  - id: warm # The copy of a running member may be inconsistent. It only shortens the exact copy after the stop.
+    name: '${{ inputs.member }}: copy the data directory while it runs'
+    uses: dir.copy
+    with: { exact: false, keepSnapshot: true }
+    timeout: 4h
+  - id: backup
+    uses: etcd.backup
+    with:
+      received: ${{ steps.warm.snapshot }}
+      avoid: ${{ vars.old.host }}
+      onSpare: true
 
   - phase: Stop the member and complete the copy
     with:
       host: ${{ vars.old.host }}
       peerUrls: ${{ vars.old.peerUrls }}
   - call: etcd.hand-over
-    with: { hash: true, patience: 1m }
+    with: { patience: 1m }
   - call: etcd.stop
     with: { alone: false }
   - parallel: # From here to the start, the member is down. Steps that do not need each other run at the same time.

@@ -52,6 +52,7 @@ steps:
         seconds and happens up to twice. Change its address now?
   - if: inputs.backup
     uses: etcd.backup
+    with: { onSpare: true }
     onFailure: fail
   # Peers soon connect from their new addresses. The last steps close the former ones.
   - name: open the firewall for the new addresses

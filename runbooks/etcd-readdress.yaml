@@ -148,6 +148,7 @@ steps:
             stable: ${{ inputs.soak }}
             every: 500ms
           - uses: etcd.backup
+            with: { onSpare: true }
             skippable: true
           - id: told
             call: etcd-after-change

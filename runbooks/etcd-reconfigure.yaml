@@ -54,6 +54,7 @@ steps:
     with: { question: Change it now? }
   - if: inputs.backup
     uses: etcd.backup
+    with: { onSpare: true }
     onFailure: fail
   - id: trials # Every host tries the settings first, so that a problem shows before any member is stopped.
     forEach: steps.plan.order

@@ -35,7 +35,7 @@ given:
     left: []
     initialCluster: one
     token: fresh
-    at: {}
+    at: { etcd-1: host-1 }
   survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
   snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
   snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
@@ -106,6 +106,17 @@ tests:
       includes: [recover.plan: { snapshotHost: host-9, snapshotPath: /backups/b1 }, etcd.restore]
       never: [survivor.try]
       outputs: { way: snapshot, lost: what was written after the snapshot }
+
+  - name: a snapshot is restored beside the data before the one question
+    inputs: { way: snapshot }
+    expect:
+      end: waiting
+      waits: [{ at: fromSnapshot/consent, message: '/Two of three.*will be restored from/' }]
+      changes: [snapshot.distribute, etcd.restore.stage]
+
+  - name: unless the question is to come first
+    inputs: { way: snapshot, prepare: false }
+    expect: { end: waiting, waits: [{ at: consent, message: 'Way: snapshot' }], changes: [] }
 
   - name: a chosen start includes members whose last start failed
     inputs: { way: start }

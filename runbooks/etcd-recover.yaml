@@ -19,6 +19,7 @@ inputs:
     type: list
     default: []
     description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
+  prepare: { type: boolean, default: true, description: 'Restore a snapshot beside the data before the question' }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
 with:
   host: ${{ host }}
@@ -35,6 +36,8 @@ checks:
       able: >-
         ${{ inputs.way != "start" ? steps.survey.startable :
         steps.survey.hosts.map(h, h.member != "" && h.readable && h.clusterId == steps.survey.clusterId, h.host) }}
+  - set: # etcd-restore-snapshot asks when only the fence and the start are left.
+      asksLater: ${{ vars.way == "snapshot" && inputs.prepare }}
   - name: the chosen way is possible
     assert:
       - that: inputs.way != "recommended" || steps.survey.mendFirst == ""
@@ -54,7 +57,7 @@ checks:
         else: ${{ steps.survey.survivor.loses }}
   - id: plan
     name: every member can be restored
-    if: vars.way != "start"
+    if: vars.way != "start" && !vars.asksLater
     uses: recover.plan
     with:
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
@@ -65,6 +68,7 @@ checks:
 steps:
   - id: consent
     name: 'recover (way: ${{ vars.way }})'
+    if: '!vars.asksLater'
     approve:
       message: >
         ${{ steps.survey.summary }}
@@ -108,7 +112,8 @@ steps:
         call: etcd-restore-snapshot
         with:
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-          approved: true
+          approved: ${{ !vars.asksLater }}
+          compare: ${{ vars.asksLater }}
           stable: ${{ inputs.stable }}
     always:
       - name: tell people how it ended
@@ -116,6 +121,7 @@ steps:
           message: 'The recovery of ${{ inputs.cluster }} (way: ${{ vars.way }}) ended: ${{ outcome }}.'
   - id: after
     uses: etcd.inspect
+    with: { recent: true }
 
 outputs:
   way: ${{ vars.way }}

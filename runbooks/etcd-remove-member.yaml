@@ -77,6 +77,7 @@ steps:
   - if: inputs.backup
     uses: etcd.backup
     with:
+      onSpare: true
       orOnMember: true
       avoid: ${{ vars.old.host }}
   - id: failedOne # A failed member is fenced before its removal, so that it cannot come back.

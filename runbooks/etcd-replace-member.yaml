@@ -90,6 +90,7 @@ steps:
   - id: backup
     uses: etcd.backup
     with:
+      onSpare: true
       orOnMember: true # The host of the backups may be the one that died.
       avoid: ${{ vars.old.host }}
   - id: oldOneFirst

@@ -31,7 +31,7 @@ given:
     left: []
     initialCluster: all-three
     token: fresh
-    at: { etcd-3: host-4 }
+    at: { etcd-1: host-1, etcd-2: host-2, etcd-3: host-4 }
   snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2, host-4: /tmp/s4 }, sha256: aa11 }
   snapshot.verify: { ok: true, revision: 100, totalKey: 41, storageVersion: 3.6.0 }
   snapshot.fits: { ok: true }
@@ -48,6 +48,7 @@ tests:
         - snapshot.distribute: { host: host-9, path: /backups/b1, to: [host-1, host-2, host-4] }
         - snapshot.verify: { host: host-1, path: /tmp/s1 }
         - snapshot.fits: { host: host-2, storageVersion: 3.6.0 }
+        - etcd.restore.stage: { member: etcd-2, host: host-2, path: /tmp/s2 }
         - etcd.binary.match: { host: host-4, from: host-1 }
         - service.stop: { host: host-1 }
         - service.disable: { host: host-1 }
@@ -71,16 +72,21 @@ tests:
         members: [etcd-1 on host-1, etcd-2 on host-2, etcd-3 on host-4]
         backup: /backups/b2
 
-  - name: the question says what is lost and where the members run, and a rollback removes the copies
+  - name: the question says what is lost and where the members run, and a no removes what was prepared
     inputs: { approved: false }
     given: { recover.survey: { recommend: start, because: Two have their data., rejected: [b0 is broken.] } }
-    decide: [rollback]
+    decide: [reject]
     expect:
       end: rolledBack
       waits:
         - at: consent
           message: '/NOTHING NEEDS TO BE LOST.*20 revisions, up to 120. b0 is broken.*etcd-3 on host-4.*off: host-3/'
-      changes: [snapshot.distribute, snapshot.discard]
+      changes: [snapshot.distribute, etcd.restore.stage, etcd.restore.stage, snapshot.discard]
+
+  - name: so does a cancel
+    inputs: { approved: false }
+    decide: [cancel]
+    expect: { end: cancelled, changes: [snapshot.distribute, etcd.restore.stage, etcd.restore.stage, snapshot.discard] }
 
   - name: a loss that nobody can know is not given as a number
     given: { recover.survey: { whyRevisionUnknown: host-3 does not answer. } }

@@ -8,9 +8,10 @@ description: |
   from starting, and sets its data aside without deleting it. Then it restores all members from the same snapshot. The
   cluster gets a new ID, so that no old member can join it. The run raises the revision above all revisions that clients
   can have seen, so that the revision never goes backwards for them. All writes after the snapshot are lost. The run
-  shows how many, or why nobody can know, before it changes anything. Afterwards, restart all clients that watch the
-  cluster, such as kube-apiserver and controllers. Unless a snapshot is named, the run adds the changes of the continuous
-  backup. A named snapshot may be of any tool, and packed.
+  shows how many, or why nobody can know, and asks. By then the snapshot is restored beside the data, so the cluster
+  serves within seconds of the yes. A no removes it again. Afterwards, restart all clients that watch the cluster, such as
+  kube-apiserver and controllers. Unless a snapshot is named, the run adds the changes of the continuous backup.
+  A named snapshot may be of any tool, and packed.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
@@ -27,13 +28,15 @@ inputs:
     min: 0
     description: The least number to raise the revision by, more if more may have been written since. 0 keeps it
   keys: { type: integer, default: -1, description: 'Its number of keys if you know better than its manifest, else -1' }
-  approved: { type: boolean, default: false, description: 'The loss of data was approved, such as in etcd-recover' }
+  approved:
+    { type: boolean, default: false, description: 'The loss of data was approved, such as in kubernetes-restore' }
+  compare: { type: boolean, default: false, description: 'The question also says what the other ways would lose' }
   stable: { type: duration, default: 10s, description: How long the restored members must stay healthy }
 with:
   member: ${{ seat.member }}
   host: ${{ seat.host }}
   from: ${{ seat.model }}
-  path: ${{ steps.sent.paths[seat.host] }}
+  path: ${{ steps.ahead.sent.paths[seat.host] }}
   hosts: ${{ steps.plan.hosts }}
   initialCluster: ${{ steps.plan.initialCluster }}
 
@@ -76,7 +79,7 @@ checks:
       isShort: false
 
 steps:
-  - phase: Bring the snapshot to the hosts, and verify it
+  - phase: Restore the snapshot beside the data
     onFailure: rollback
   - id: changes
     name: add the changes of the continuous backup
@@ -95,52 +98,22 @@ steps:
           state: ${{ steps.made.point.text }}
           wholeUntil: ${{ steps.made.point.wholeUntil }}
           isShort: ${{ steps.made.point.revision < steps.survey.point.revision }} # The survey has read only the names.
-  - id: sent # The copies go to work directories, so the cluster's own data stays unchanged.
-    name: send the snapshot to ${{ steps.plan.hosts.join(', ') }}
-    uses: snapshot.distribute
+  - id: ahead
+    call: etcd.stage-restore
     with:
-      host: ${{ vars.host }}
-      path: ${{ vars.path }}
-      to: ${{ steps.plan.hosts }}
-      addHash: true # The question says so.
-    timeout: 4h
-    undo: snapshot.discard
-  - id: snapshot
-    uses: snapshot.verify
-    with:
-      host: ${{ vars.first }}
-      path: ${{ steps.sent.paths[vars.first] }}
-      sha256: ${{ steps.sent.sha256 }}
-  - name: the snapshot is whole, of this cluster, and of a version that ${{ vars.first }} can run
-    assert:
-      - that: steps.snapshot.ok || (inputs.otherNames && steps.snapshot.whole && steps.snapshot.fits)
-        else: 'This snapshot cannot be used: ${{ steps.snapshot.why }} Choose another. Nothing was changed.'
-  - id: others # The copies are the same, but each host may have another version of etcd.
-    forEach: steps.plan.hosts.filter(h, h != vars.first && !(h in steps.plan.newPrograms))
-    as: host
-    maxParallel: 10
-    steps:
-      - id: seen
-        uses: snapshot.fits
-        with:
-          host: ${{ host }}
-          storageVersion: ${{ steps.snapshot.storageVersion }}
-      - name: ${{ host }} can run on it
-        assert:
-          - that: steps.seen.ok
-            else: 'This snapshot cannot be used: ${{ steps.seen.why }} Choose another. Nothing was changed.'
+      snapshotHost: ${{ vars.host }}
+      snapshotPath: ${{ vars.path }}
+      newPrograms: ${{ steps.plan.newPrograms }}
+      at: ${{ steps.plan.at }}
+      known: ${{ [steps.survey.knownRevision, steps.survey.knownIndex].max() }}
+      bump: ${{ inputs.bump }}
+      otherNames: ${{ inputs.otherNames }}
 
   - phase: Say what will be lost
-  - set: # A snapshot with changes has fewer revisions than it stands for.
-      revision: '${{ steps.sent.backups.size() > 0 ? steps.sent.backups[0].revision : steps.snapshot.revision }}'
   - set:
-      behind: ${{ [steps.survey.knownRevision - vars.revision, 0].max() }}
+      behind: ${{ [steps.survey.knownRevision - steps.ahead.revision, 0].max() }}
       upTo: up to ${{ steps.survey.knownRevision }}
-      own: ${{ (steps.survey.backups + steps.sent.backups).filter(b, b.sha256 == steps.sent.sha256) }}
-      # Clients remember revisions, so the restored cluster must start above every revision that they can have seen.
-      bumpBy: >-
-        ${{ inputs.bump == 0 ? 0 : [inputs.bump,
-        2 * ([steps.survey.knownRevision, steps.survey.knownIndex, vars.revision].max() - steps.snapshot.revision)].max() }}
+      own: ${{ (steps.survey.backups + steps.ahead.sent.backups).filter(b, b.sha256 == steps.ahead.sent.sha256) }}
   - set:
       unknown: >-
         ${{ vars.own.exists(b, has(b.clusterId) && !(steps.survey.clusterId in ["", b.clusterId])) ?
@@ -149,7 +122,7 @@ steps:
       takenAt: '${{ vars.own.size() > 0 ? vars.own[0].takenAt : "a time that nothing tells" }}'
       keys: >-
         ${{ inputs.keys >= 0 ? inputs.keys : vars.own.exists(b, b.keys >= 0) ? vars.own[0].keys :
-        steps.snapshot.storageVersion != "" ? steps.snapshot.totalKey : -1 }}
+        steps.ahead.snapshot.storageVersion != "" ? steps.ahead.snapshot.totalKey : -1 }}
       # etcdutl counts one key too many if an earlier restore raised the revision, because that adds an entry without a
       # key (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go, 3.6.16). A manifest's count is exact.
       countedMore: '${{ inputs.keys < 0 && !vars.own.exists(b, b.keys >= 0) ? 1 : 0 }}'
@@ -161,12 +134,19 @@ steps:
       alarm: ''
   - id: consent
     name: accept the loss of writes after the snapshot
-    if: '!inputs.approved || !steps.sent.hashed || vars.isShort'
+    if: '!inputs.approved || !steps.ahead.sent.hashed || vars.isShort'
+    onFailure: rollback
+    always:
+      - if: outcome in ["aborted", "cancelled"]
+        uses: snapshot.discard
     approve:
       message: >
+        ${{ inputs.compare ? steps.survey.summary : '' }}
+
+
         **${{ inputs.cluster }}** will be restored from `${{ vars.named }}`${{ vars.state != "" ? ". " + vars.state :
-        ", revision " + string(vars.revision) + ", taken at " + vars.takenAt + "." }}
-        ${{ steps.sent.unknown.join(' ') }}
+        ", revision " + string(steps.ahead.revision) + ", taken at " + vars.takenAt + "." }}
+        ${{ steps.ahead.sent.unknown.join(' ') }}
 
 
         ${{ steps.survey.needless }}
@@ -189,38 +169,35 @@ steps:
     steps:
       - uses: etcd.binary.match
         undo: etcd.binary.restore
-  # No old member may run once the new cluster starts. This includes members that still run without a quorum. Each host
-  # restores the snapshot meanwhile, beside its data. If that fails, the restore below does it again.
-  - id: ready
-    name: fence every old member, and restore the snapshot beside its data
-    parallel:
-      - id: fence
-        forEach: >-
-          steps.survey.hosts.filter(h, h.reachable &&
-          (h.member != "" || h.data == "there" || h.host in steps.plan.hosts))
-        as: old
-        maxParallel: 10
+  - id: fence # No old member may run once the new cluster starts. This includes members that run without a quorum.
+    forEach: >-
+      steps.survey.hosts.filter(h, h.reachable && (h.member != "" || h.data == "there" || h.host in steps.plan.hosts))
+    as: old
+    maxParallel: 10
+    with:
+      host: ${{ old.host }}
+    steps:
+      - call: etcd.fence
         with:
-          host: ${{ old.host }}
-        steps:
-          - call: etcd.fence
-            with:
-              service: ${{ old.service }}
-              acknowledged: ${{ inputs.acknowledgeUnreachable }}
+          service: ${{ old.service }}
+          acknowledged: ${{ inputs.acknowledgeUnreachable }}
+      - parallel:
           - id: data
             if: old.data == "there"
             uses: dir.setAside
             undo: dir.restore
-      - id: stage
-        forEach: steps.plan.seats
-        as: seat
-        maxParallel: 10
-        steps:
-          - uses: etcd.restore.stage
-            with:
-              revision: ${{ steps.snapshot.revision }}
-              bumpBy: ${{ vars.bumpBy }}
-            onFailure: continue
+          - id: configuration
+            forEach: steps.plan.seats.filter(s, s.host == old.host)
+            as: seat
+            steps:
+              - uses: etcd.config.write
+                with:
+                  from: ${{ seat.model }}
+                  initialCluster: ${{ steps.plan.initialCluster }}
+                  token: ${{ steps.plan.token }}
+                  state: existing
+                  settings: { force-new-cluster: '' }
+                undo: etcd.config.restore
   - id: restore
     forEach: steps.plan.seats
     as: seat
@@ -230,20 +207,11 @@ steps:
         name: '${{ seat.host }}: put the restored data of ${{ seat.member }} in place'
         uses: etcd.restore
         with:
-          revision: ${{ steps.snapshot.revision }}
-          bumpBy: ${{ vars.bumpBy }}
+          revision: ${{ steps.ahead.snapshot.revision }}
+          bumpBy: ${{ steps.ahead.bumpBy }}
           owner: ${{ steps.survey.owner }}
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
         undo: dir.deactivate
-      - id: configuration
-        uses: etcd.config.write
-        with:
-          from: ${{ seat.model }}
-          initialCluster: ${{ steps.plan.initialCluster }}
-          token: ${{ steps.plan.token }}
-          state: existing
-          settings: { force-new-cluster: '' }
-        undo: etcd.config.restore
       - id: allow
         uses: service.enable
         undo: service.disable
@@ -268,7 +236,7 @@ steps:
       gate.clusterId != "" && gate.clusterId != steps.survey.clusterId && gate.leader != "" &&
       steps.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
       gate.voters == steps.plan.seats.size() && gate.learners == 0 && gate.alarms.all(a, a.startsWith("NOSPACE")) &&
-      gate.agree && gate.comparable && gate.revision >= steps.snapshot.revision
+      gate.agree && gate.comparable && gate.revision >= steps.ahead.snapshot.revision
     stable: ${{ inputs.stable }}
     every: 500ms
     timeout: 10m
@@ -302,7 +270,7 @@ steps:
     uses: etcd.keys.count
     with:
       revision: >-
-        ${{ steps.snapshot.revision + (steps.up.revision >= steps.snapshot.revision + vars.bumpBy ? vars.bumpBy : 0) }}
+        ${{ steps.ahead.snapshot.revision + (steps.up.revision >= steps.ahead.snapshot.revision + steps.ahead.bumpBy ? steps.ahead.bumpBy : 0) }}
   - name: the restored keys match the snapshot
     assert:
       - that: vars.keys < 0 || steps.counted.keys == vars.keys || steps.counted.keys == vars.keys - vars.countedMore
@@ -338,17 +306,18 @@ steps:
         call: etcd-after-change
   - id: after
     uses: etcd.inspect
+    with: { recent: true }
 
 outputs:
   snapshot: ${{ vars.named }}
-  snapshotRevision: ${{ vars.revision }}
+  snapshotRevision: ${{ steps.ahead.revision }}
   snapshotTakenAt: ${{ vars.takenAt }}
   wholeUntil: ${{ vars.wholeUntil }}
-  lostAfterRevision: ${{ vars.revision }}
+  lostAfterRevision: ${{ steps.ahead.revision }}
   knownRevision: ${{ steps.survey.knownRevision }}
   lost: >-
     ${{ vars.unknown == "" && vars.behind == 0 ? "" :
-    "After revision " + string(vars.revision) + ": " + vars.lost }}
+    "After revision " + string(steps.ahead.revision) + ": " + vars.lost }}
   lostRevisions: '${{ vars.unknown == "" ? vars.behind : -1 }}' # -1 if nobody can know it. `lost` has the reason.
   alarm: ${{ vars.alarm }}
   clusterIdBefore: ${{ steps.survey.clusterId }}

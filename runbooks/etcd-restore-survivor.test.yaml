@@ -33,7 +33,7 @@ given:
     left: [etcd-3]
     initialCluster: both
     token: fresh
-    at: {}
+    at: { etcd-1: host-1, etcd-2: host-2 }
   survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
   survivor.force: { revision: 100, keys: 40, peerUrls: ['http://host-1:2380'], kept: /var/lib/etcd.kept }
   snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2 }, sha256: aa11 }

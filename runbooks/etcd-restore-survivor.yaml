@@ -111,9 +111,27 @@ steps:
           The newest sound backup is at revision ${{ steps.left.newestBackup.revision }}, but the data of
           ${{ vars.member }} only at ${{ steps.tried.revision }}. Restore the backup (etcd-restore-snapshot), or set
           host to use this data anyway.
+  - id: ahead
+    if: inputs.identity == "new" && !inputs.approved
+    call: etcd.stage-restore
+    with:
+      snapshotHost: ${{ vars.host }}
+      snapshotPath: ${{ steps.tried.path }}
+      hosts: ${{ steps.plan.hosts }}
+      newPrograms: ${{ steps.plan.newPrograms }}
+      at: ${{ steps.plan.at }}
+      initialCluster: ${{ steps.plan.initialCluster }}
+      known: ${{ [steps.left.knownRevision, steps.left.knownIndex].max() }}
+      bump: ${{ inputs.bump }}
+    onFailure: rollback
   - id: consent
     name: accept the loss of newer writes
     if: '!inputs.approved'
+    always: # After a no, a person decides whether the members start again.
+      - if: outcome != "done" && inputs.identity == "new"
+        uses: snapshot.discard
+        with:
+          hosts: ${{ steps.plan.hosts }}
     approve:
       message: >
         **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision
@@ -215,6 +233,7 @@ steps:
       - call: etcd-after-change
   - id: after
     uses: etcd.inspect
+    with: { recent: true }
 
 outputs:
   survivor: ${{ vars.member }}

@@ -8,9 +8,12 @@ given:
   recover.plan:
     seats: [{ member: etcd-1, host: host-1 }, { member: etcd-2, host: host-2 }, { member: etcd-3, host: host-3 }]
     hosts: [host-1, host-2, host-3]
+    at: { etcd-1: host-1 }
+    initialCluster: all
   backup.point: { host: '@offsite', path: b1.db, clusterId: c1a5, changesPath: c, revision: 150, text: That state. }
   snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
-  snapshot.verify: { ok: true }
+  snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
+  snapshot.fits: { ok: true }
   changes.apply: { path: /tmp/later, keys: 40 }
   keys.since: { revision: 170, created: 3, changed: 2, older: 35, names: ['"a"'] }
   etcd.backup: { host: host-9, path: /backups/now, revision: 170 }
@@ -28,14 +31,20 @@ tests:
       changes:
         - snapshot.distribute: { host: '@offsite', to: [host-1] }
         - changes.apply: { host: host-1, path: /tmp/s1 }
+        - snapshot.distribute: { path: /tmp/later, to: [host-1, host-2, host-3] }
+        - etcd.restore.stage
         - etcd.backup
         - service.stopTogether
         - service.startTogether
         - snapshot.discard
+        - snapshot.discard
 
   - name: a no stops nothing
     decide: [reject]
-    expect: { end: rolledBack, changes: [snapshot.distribute, changes.apply, snapshot.discard] }
+    expect:
+      end: rolledBack
+      includes: [etcd.restore.stage, snapshot.discard: { hosts: [host-1, host-2, host-3] }]
+      never: [etcd.backup, service.stopTogether]
 
   - name: a missing piece is found before any change
     given: { backup.point: { refused: the revisions 120 to 130 are missing } }

@@ -5,7 +5,7 @@ title: Take the whole cluster back to a time or a revision
 situation: Data was deleted or spoilt by mistake
 description: |
   Use this when all later writes have to be undone. For some keys only, etcd-restore-keys needs no outage. The run first
-  makes a snapshot of that state from the backups, and so finds a missing or damaged piece while the cluster still
+  restores that state from the backups beside the data, and so finds a missing or damaged piece while the cluster still
   serves. It says what will be undone, and asks. Then it takes a backup of the present, stops all members, and restores
   them as etcd-restore-snapshot does. On a control plane of Kubernetes it does that as kubernetes-restore does. Without
   a continuous backup, the state is that of the last snapshot before the time. It also works when the quorum is lost.
@@ -67,6 +67,16 @@ steps:
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       snapshotHost: ${{ steps.made.host }}
       snapshotPath: ${{ steps.made.path }}
+  - id: ahead
+    call: etcd.stage-restore
+    with:
+      snapshotHost: ${{ steps.made.host }}
+      snapshotPath: ${{ steps.made.path }}
+      hosts: ${{ steps.fits.hosts }}
+      newPrograms: ${{ steps.fits.newPrograms }}
+      at: ${{ steps.fits.at }}
+      initialCluster: ${{ steps.fits.initialCluster }}
+      known: ${{ steps.before.revision }}
 
   - phase: Say what will be undone
     onFailure: rollback
@@ -89,6 +99,11 @@ steps:
             " Written since: " + steps.since.names.join(", ") + "." }}
   - id: consent
     name: undo all writes after revision ${{ steps.made.point.revision }}
+    always:
+      - if: outcome in ["aborted", "cancelled"]
+        uses: snapshot.discard
+        with:
+          hosts: ${{ steps.fits.hosts }}
     approve:
       message: >
         **${{ inputs.cluster }} will go back to this state:** ${{ steps.made.point.text }}

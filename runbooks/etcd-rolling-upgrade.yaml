@@ -147,10 +147,11 @@ steps:
       ${{ steps.ready.clusterVersion }}
   - id: after
     call: etcd.same-data
-    with: { oneVersion: true }
+    with: { oneVersion: true, recent: true }
   - id: afterwards # The first backup belongs to the old version.
     if: steps.ready.kind == "minor"
     uses: etcd.backup
+    with: { onSpare: true }
 
 outputs:
   from: ${{ steps.before.version }}

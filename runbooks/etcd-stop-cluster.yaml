@@ -28,7 +28,7 @@ steps:
   - id: backup
     name: take a backup of the present
     uses: etcd.backup
-    with: { orOnMember: true }
+    with: { onSpare: true, orOnMember: true }
   - id: stop
     uses: service.stopTogether
     with: { outage: true }

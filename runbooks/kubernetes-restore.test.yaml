@@ -33,7 +33,7 @@ given:
     left: []
     initialCluster: one
     token: fresh
-    at: {}
+    at: { etcd-1: host-1 }
   survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
   snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
   snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
@@ -54,14 +54,28 @@ given:
   kubernetes.pods.unknown: { pods: [], nodes: [node-9], why: '' }
 
 tests:
-  - name: asks before it touches anything, and says what stops
+  - name: restores the snapshot beside the data before it asks
+    expect: { end: waiting, changes: [snapshot.distribute, etcd.restore.stage], waits: [consent] }
+
+  - name: the changes of the continuous backup are added first
+    given:
+      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      backup.point: { host: host-9, path: /backups/b1, changesPath: c, revision: 118, text: Whole until then. }
+      changes.apply: { path: /tmp/later, keys: 40 }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: Whole until then. }]
+      includes: [changes.apply, etcd.restore.stage, kubernetes.stop, snapshot.distribute: { path: /tmp/later }]
+
+  - name: can ask before it touches anything, and says what stops
+    inputs: { prepare: false }
     expect:
       end: waiting
       changes: []
       waits: [{ at: consent, message: '/Way: snapshot.*control plane stops.* on host-1/', offers: [approve, reject] }]
 
   - name: says which members there will be, where, and the margin
-    inputs: { acknowledgeUnreachable: [host-2, host-3] }
+    inputs: { acknowledgeUnreachable: [host-2, host-3], prepare: false }
     given:
       recover.plan:
         seats: [{ member: host-1, host: host-1 }, { member: host-4, host: host-4, moved: true }]
@@ -77,11 +91,14 @@ tests:
     inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
     given:
       snapshot.verify: { ok: false, why: It is incomplete. }
-    expect: { end: failed, message: It is incomplete., changes: [], waits: [] }
+    expect: { end: rolledBack, message: It is incomplete., never: [kubernetes.stop], waits: [] }
 
   - name: a rejection ends it
     decide: [{ reject: consent, by: ada, comment: host-2 comes back at nine }]
-    expect: { end: failed, message: 'rejected by ada: host-2 comes back at nine', changes: [] }
+    expect:
+      end: rolledBack
+      message: 'rejected by ada: host-2 comes back at nine'
+      changes: [snapshot.distribute, etcd.restore.stage, snapshot.discard]
 
   - name: is for a cluster that has lost its quorum
     given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }

@@ -29,6 +29,7 @@ inputs:
       Hosts that cannot be reached. Naming one confirms that etcd and the API server never start there again with their
       old data
   approved: { type: boolean, default: false, description: 'The restore was approved, such as in etcd-restore-to-time' }
+  prepare: { type: boolean, default: true, description: 'Restore a snapshot beside the data before the question' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   host: ${{ host }}
@@ -49,6 +50,9 @@ checks:
         ${{ !steps.survey.lost ? 'none' : inputs.way != 'recommended' ? inputs.way :
         inputs.snapshotPath != '' ? 'snapshot' : steps.survey.recommend }}
       missing: ${{ [""].take(0) }}
+      host: ${{ inputs.snapshotHost }}
+      path: ${{ inputs.snapshotPath }}
+      state: ''
   - name: the control plane can be stopped and started
     assert:
       - that: steps.survey.lost || steps.before.stopped.size() > 0 || steps.survey.verdict == "no"
@@ -107,24 +111,52 @@ steps:
           survivor: '${{ vars.way == "survivor" ? steps.survey.survivor.host : "" }}'
       - set:
           missing: ${{ steps.plan.left }}
+          unknown: ${{ steps.plan.snapshotUnknown }}
           bare: ${{ steps.plan.seats.map(s, !(s.host in steps.before.planes), s.host) }}
-      # The survey has verified the newest backup. A snapshot that must be copied or unpacked is verified later.
-      - if: >-
-          vars.way == "snapshot" && steps.plan.seats.exists(s, s.host == inputs.snapshotHost) &&
-          !(inputs.snapshotHost in steps.plan.newPrograms) && steps.plan.snapshotPlain
+      - id: prepared
+        name: restore the snapshot beside the data
+        if: >- # The survey has verified the newest backup. A named snapshot is verified here in any case.
+          vars.way == "snapshot" && steps.plan.seats.size() > 0 &&
+          (inputs.prepare && !inputs.approved || inputs.snapshotPath != "")
         steps:
-          - id: named
-            uses: snapshot.verify
+          - if: inputs.snapshotPath == ""
+            set:
+              host: ${{ steps.survey.snapshot.host }}
+              path: ${{ steps.survey.snapshot.path }}
+          - if: inputs.snapshotPath == "" && steps.survey.point.path != ""
+            steps:
+              - id: made
+                call: etcd.prepare-snapshot
+                with:
+                  host: ${{ steps.plan.hosts.filter(h, !(h in steps.plan.newPrograms))[0] }}
+                  clusterId: ${{ steps.survey.point.clusterId }}
+                onFailure: rollback
+              - set:
+                  host: ${{ steps.made.host }}
+                  path: ${{ steps.made.path }}
+                  state: ${{ steps.made.point.text }}
+          - id: ahead
+            call: etcd.stage-restore
             with:
-              host: ${{ inputs.snapshotHost }}
-              path: ${{ inputs.snapshotPath }}
-          - name: the snapshot can be restored
-            assert:
-              - that: steps.named.ok
-                else: 'This snapshot cannot be used: ${{ steps.named.why }} Choose another. Nothing was changed.'
+              snapshotHost: ${{ vars.host }}
+              snapshotPath: ${{ vars.path }}
+              hosts: ${{ steps.plan.hosts }}
+              newPrograms: ${{ steps.plan.newPrograms }}
+              at: ${{ steps.plan.at }}
+              initialCluster: ${{ steps.plan.initialCluster }}
+              known: ${{ [steps.survey.knownRevision, steps.survey.knownIndex].max() }}
+            onFailure: rollback
+          - set:
+              unknown: ${{ steps.ahead.sent.unknown }}
       - id: consent
         name: 'restore the control plane (way: ${{ vars.way }})'
         if: '!inputs.approved'
+        onFailure: rollback
+        always:
+          - if: outcome in ["aborted", "cancelled"] && vars.way == "snapshot"
+            uses: snapshot.discard
+            with:
+              hosts: ${{ steps.plan.hosts }}
         approve:
           message: >
             ${{ steps.survey.summary }}
@@ -133,7 +165,7 @@ steps:
             **Way: ${{ vars.way }}.** ${{ vars.way == 'survivor' || inputs.snapshotPath == '' ?
             steps.survey.losesBy[vars.way] : 'Everything is lost that was written after the snapshot ' +
             inputs.snapshotHost + ':' + inputs.snapshotPath + '.' }} Objects that were deleted after the restored state
-            exist again. ${{ steps.plan.snapshotUnknown.join(' ') }}
+            exist again. ${{ vars.state }} ${{ vars.unknown.join(' ') }}
 
 
             **The members will be** ${{ steps.plan.outlook }}${{ vars.bare.size() == 0 ? '' :
@@ -179,8 +211,8 @@ steps:
           - id: snapshot
             call: etcd-restore-snapshot
             with:
-              snapshotHost: ${{ inputs.snapshotHost }}
-              snapshotPath: ${{ inputs.snapshotPath }}
+              snapshotHost: ${{ vars.host }}
+              snapshotPath: ${{ vars.path }}
               acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
               approved: true
               stable: ${{ inputs.stable }}

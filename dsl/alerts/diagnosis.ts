@@ -33,6 +33,10 @@ interface DatabaseUse {
   readonly worth: boolean
 }
 
+/** A proposal answers the question of its run only if that comes before every change. */
+const askFirst = (runbook: unknown): Cure['inputs'] =>
+  runbook === 'etcd-recover' || runbook === 'kubernetes-restore' ? { prepare: 'false' } : {}
+
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
 /** Reads the output of `etcd.survey`, or that of `cluster.inspect` for other kinds. */
@@ -63,7 +67,10 @@ export function diagnosisOf(output: unknown): Diagnosis {
     // The plan stands for the command of a cure.
     advice: [kind === 'run' ? String(text) : first, ...later],
     ...(kind === 'run' && {
-      cure: { runbook: String(runbook), inputs: mapValues(recordOf(inputs), String) },
+      cure: {
+        runbook: String(runbook),
+        inputs: { ...mapValues(recordOf(inputs), String), ...askFirst(runbook) },
+      },
     }),
     databases: listOf(databases)
       .map(recordOf)

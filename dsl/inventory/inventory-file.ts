@@ -1,3 +1,4 @@
+import { parseBytes } from '../util/duration.ts'
 import { bareAddress, withoutBrackets } from '../util/address.ts'
 import { checkInventory } from './check-inventory.ts'
 import { etcdLayout, runsEtcd, workDirOf } from './etcd-layout.ts'
@@ -156,6 +157,7 @@ function clusterFrom(
     (host) => [host, etcdLayout(source, cluster, host)] as const,
   )
   const { labels, vars, kind, tls, auth, binaries, backup, probe, after } = cluster
+  const bandwidth = parseBytes(cluster.bandwidth ?? '')
   return {
     name,
     ...(labels && { labels }),
@@ -170,6 +172,7 @@ function clusterFrom(
     ...(auth && { auth: authFrom(auth, resolve) }),
     ...(binaries !== undefined && { binaries: resolve(binaries) }),
     ...(backup && { backup: backupFrom(backup, resolve) }),
+    ...(bandwidth !== undefined && { bandwidth }),
     ...(probe && { probe }),
     after: afterFrom(after),
   }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { parseBytes } from '../util/duration.ts'
 import { backupSchema } from './backup-settings.ts'
 
 /** The structure of an inventory's source. Keys are optional if they have a default or can be set in `defaults`. */
@@ -262,6 +263,15 @@ export const inventorySchema = z.strictObject({
         auth: auth.describe("A user in etcd's access control.").optional(),
         binaries: file('Directory with one subdirectory of programs for each version of etcd').optional(),
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
+        bandwidth: z
+          .string()
+          .refine((text) => (parseBytes(text) ?? 0) >= 1_000_000, {
+            error: 'Write the bytes of one second with their unit, at least 1MB: 50MB.',
+          })
+          .describe(
+            'The most that a copy or a backup of its data sends in a second: "50MB". Default: no limit.',
+          )
+          .optional(),
         probe: z
           .boolean()
           .describe(

@@ -201,6 +201,8 @@ export interface Cluster {
   /** A directory on the worker's machine with one subdirectory for each version of etcd, for uploads. */
   readonly binaries?: string
   readonly backup?: BackupStore
+  /** The most bytes a second for a copy or a backup. */
+  readonly bandwidth?: number
   /** True if runs that change the cluster measure its availability. */
   readonly probe?: boolean
   readonly after: AfterSteps

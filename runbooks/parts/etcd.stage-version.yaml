@@ -11,6 +11,7 @@ steps:
     parallel:
       - id: backup
         uses: etcd.backup
+        with: { onSpare: true }
       - id: stage
         uses: etcd.binary.stage
         with:

@@ -11,6 +11,7 @@ steps:
     steps:
       - id: backup
         uses: etcd.backup
+        with: { onSpare: true }
       - set:
           path: ${{ steps.backup.path }}
           host: ${{ steps.backup.host }}

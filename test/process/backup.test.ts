@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
@@ -67,6 +67,21 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     await at.act('snapshot.discard', { hosts: ['h4'] }, { run: 'drill' })
     expect(leftOn('h4')).toEqual([])
   }, 60_000)
+
+  test("a run's own backup goes to a spare that can take it, and else to a member", async () => {
+    const onSpare = await at.act('etcd.backup', { onSpare: true })
+    expect(onSpare).toMatchObject({ host: 'h4', keys: 60, kvHash: expect.stringMatching(/^\w{8}$/) })
+    rmSync(onSpare['path'])
+    rmSync(onSpare['manifest'])
+    const etcdctl = join(at.lab.host('h4').layout.bin, 'etcdctl')
+    renameSync(etcdctl, `${etcdctl}.away`)
+    const onMember = await at
+      .act('etcd.backup', { onSpare: true })
+      .finally(() => renameSync(`${etcdctl}.away`, etcdctl))
+    expect(onMember['host']).not.toBe('h4')
+    rmSync(onMember['path'])
+    rmSync(onMember['manifest'])
+  })
 
   test('with a store, the backup is encrypted there, and the identity decrypts it', async () => {
     const identity = await generateX25519Identity()

@@ -12,6 +12,9 @@ import {
   sourceHosts,
 } from './preconditions.ts'
 import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
+import { findBandwidth } from './bandwidth.ts'
+import { noneReceived, receivedSnapshot } from './received.ts'
+import { findSpareFor } from './spare-for-backup.ts'
 import { directoriesOf, ownDirectory, writtenPlaces } from './store.ts'
 import { reportedFacts } from './view.ts'
 import { storeCopies, type Storing } from './store-copies.ts'
@@ -28,7 +31,7 @@ import { wrongMembers } from '../inspect/judge-data.ts'
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in every place of the inventory, or else in backups/ in the host's work directory. One place is enough; `missed` names those that failed. A copy in a bucket is read back. A backup for another host or a bucket, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
+  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host or on a spare. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in every place of the inventory, or else in backups/ in the host's work directory. One place is enough; `missed` names those that failed. A copy in a bucket is read back. A backup for another host or a bucket, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -46,7 +49,18 @@ export const backup = defineAction({
     orOnMember: z
       .boolean()
       .default(false)
-      .describe("If no place for backups can take it, keep it in the work directory of the member's host"),
+      .describe(
+        'If no place for backups can take it, keep it in the work directory of the host that took it',
+      ),
+    onSpare: z
+      .boolean()
+      .default(false)
+      .describe(
+        "Take it on a spare, so that no disk of the quorum has to write it. That needs one that answers, has the member's minor version, and keeps room to become a member",
+      ),
+    received: receivedSnapshot
+      .default(noneReceived)
+      .describe('The snapshot that dir.copy has kept. It becomes the backup if its member may give one'),
   }),
   output: z.strictObject({
     host: z.string().describe('The first host that has the backup, or @NAME for a bucket'),
@@ -89,25 +103,43 @@ export const backup = defineAction({
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
     const isAstray = asked.orOnMember && (await canStore(asked, context)).is !== 'yes'
-    const sources = await sourcesOf(context, seen, { hosts: sourceHosts(cluster, avoid), differing })
-    const begunAt = new Date().toISOString()
-    const { member, places, taken } = await fromFirstAble(sources, seen, async (source) => {
-      const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
-      if (room.is !== 'yes') return room.why
-      const own = { host: source.host, directory: ownDirectory(context.host(source.host)) }
-      const named = isAstray
-        ? []
-        : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [source.host]))
-      const here = encrypt ? undefined : named.find(({ host }) => host === source.host)
+    const { received } = asked
+    const hosts = [...sourceHosts(cluster, avoid), received.from]
+    const able = await sourcesOf(context, seen, { hosts, differing })
+    const sender = able.find(({ host }) => host === received.from)
+    const bytesPerSecond = await findBandwidth(context, cluster)
+    const begunAt = sender ? received.begunAt : new Date().toISOString()
+    const takeOn = async (taker: string, source: MemberView) => {
+      const own = { host: taker, directory: ownDirectory(context.host(taker)) }
+      const named = isAstray ? [] : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [taker]))
+      const here = encrypt ? undefined : named.find(({ host }) => host === taker)
       const snapshot = await takeSnapshot(context, {
         ...(here ?? own),
         cluster,
+        from: source.host,
         dbSizeBytes: source.dbSizeBytes,
+        bytesPerSecond,
         prefix: name,
-        tag: tagOf(context),
+        tag: tagOf(context, taker === source.host ? undefined : source.name),
+        ...(source === sender && taker === received.host && { received: received.path }),
       })
-      return { member: source, places: named.length > 0 ? named : [own], taken: snapshot }
-    })
+      return { member: source, taker, places: named.length > 0 ? named : [own], taken: snapshot }
+    }
+    const takeElsewhere = async ([source]: readonly MemberView[]) => {
+      const spare = sender
+        ? received.host
+        : source && asked.onSpare && (await findSpareFor(context, cluster, source))
+      if (!source || !spare) return undefined
+      const took = await attempt(() => takeOn(spare, source))
+      return 'why' in took ? undefined : took.value
+    }
+    const sources = able.filter(({ host }) => sourceHosts(cluster, avoid).includes(host))
+    const { member, taker, places, taken } =
+      (await takeElsewhere(sender ? [sender] : sources)) ??
+      (await fromFirstAble(sources, seen, async (source) => {
+        const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
+        return room.is === 'yes' ? takeOn(source.host, source) : room.why
+      }))
     const facts: Storing['facts'] = {
       quorate: 'backup/1',
       cluster: name,
@@ -122,14 +154,19 @@ export const backup = defineAction({
       recipients: [...(cluster.backup?.recipients ?? [])],
     }
     const { copies, missed } = await storeCopies(context, places, {
-      from: member.host,
+      from: taker,
+      bytesPerSecond: Math.ceil(bytesPerSecond / places.length),
       taken,
       encrypt,
       facts,
     })
-    if (!copies.some(({ host, path }) => host === member.host && path === taken.path))
-      await forget(context, member.host, taken.path)
-    await forgetLeftovers(context, name, Object.values(cluster.members))
+    if (!copies.some(({ host, path }) => host === taker && path === taken.path))
+      await forget(context, taker, taken.path)
+    await forgetLeftovers(
+      context,
+      name,
+      [...new Set([...Object.values(cluster.members), taker, received.host])].filter(Boolean),
+    )
     const [{ host, path, manifest }] = copies
     return {
       host,
@@ -199,15 +236,15 @@ async function fromFirstAble<Taken extends object>(
   })
 }
 
-/** Returns a short tag that is the same for every try of this step. */
-function tagOf(context: ActionContext): string {
-  return createHash('sha256').update(jobKey(context)).digest('hex').slice(0, 10)
+/** Returns a short tag that is the same for every try of this step. A spare has one for each member. */
+function tagOf(context: ActionContext, member: string | undefined): string {
+  return createHash('sha256').update(jobKey(context, member)).digest('hex').slice(0, 10)
 }
 
-/** Removes the unencrypted snapshot from the member's host once the backup is stored elsewhere. */
-async function forget(context: ActionContext, member: string, path: string): Promise<void> {
+/** Removes the unencrypted snapshot from the host that took it, once the backup is stored elsewhere. */
+async function forget(context: ActionContext, host: string, path: string): Promise<void> {
   const argv = ['rm', '-f', '--', path]
-  await context.host(member).job(jobKey(context, 'forget'), { argv }, { signal: context.signal })
+  await context.host(host).job(jobKey(context, 'forget'), { argv }, { signal: context.signal })
 }
 
 function manifestFacts(taken: TakenSnapshot) {

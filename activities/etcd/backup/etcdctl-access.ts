@@ -1,7 +1,10 @@
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { clientUrl, type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { isLoopback } from '../../../dsl/util/address.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readPassword } from '../client/token.ts'
-import type { Precondition } from '../../engine/action/action.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { layoutOn } from '../client/look-up.ts'
+import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -28,6 +31,37 @@ export async function prepareEtcdctl(
   const flags = layout.scheme === 'https' ? await certificateFlags(host, layout) : []
   return { login: await readLogin(cluster), flags }
 }
+
+/**
+ * Returns the credentials with which another host can ask the member on `from`: those of the same paths there. Returns
+ * undefined if it cannot, because it has no etcdctl, no such certificate or no way.
+ */
+export async function prepareEtcdctlOn(
+  context: ActionContext,
+  cluster: Cluster,
+  { from, host: name }: Readonly<Record<'from' | 'host', string>>,
+): Promise<EtcdctlAccess | undefined> {
+  const [host, source, layout] = [context.host(name), context.host(from), layoutOn(cluster, from)]
+  // On another machine, that address would lead to another etcd.
+  if (isLoopback(layout.clientAddress ?? layout.address) && source.address !== host.address) return undefined
+  const tried = await attempt(async () => {
+    const access = await prepareEtcdctl(source, cluster, layout)
+    const argv = [
+      'sh',
+      '-c',
+      canAskScript,
+      'ask',
+      layoutOn(cluster, name).binDir,
+      clientUrl(layout),
+      ...access.flags,
+    ]
+    const { code } = await host.exec({ reads: true, argv, stdin: `${access.login}\n`, privileged: true })
+    return code === 0 ? access : undefined
+  })
+  return 'why' in tried ? undefined : tried.value
+}
+
+const canAskScript = shellScript('etcd/backup/can-ask.sh')
 
 /** Returns `USER:PASSWORD`, which etcdctl gets by stdin and never as an argument; "" without access control. */
 export async function readLogin({ name, auth }: Cluster): Promise<string> {

@@ -1,12 +1,13 @@
 #!/bin/sh
 # A function that saves a snapshot of a running member, on any host with etcdctl.
 #
-#   save_snapshot BIN URL ADDRESS PORT FILE [FLAG…]
+#   save_snapshot BIN URL ADDRESS PORT FILE RATE [FLAG…]
 #
 #   BIN             the directory of etcd's programs
 #   URL             the client URL of the member
 #   ADDRESS, PORT   those of the URL
 #   FILE            the file to write
+#   RATE            the most bytes a second, or 0
 #   FLAG…           flags of etcdctl
 #
 # It prints `saved BYTES` about once a second, and returns the exit code of etcdctl. It watches the growth of the file,
@@ -15,16 +16,18 @@
 # It sets the traps of the script. When the script ends, so does etcdctl, and FILE is removed: the caller must rename it
 # before. The names of its variables begin with `saving_`.
 
+. ../../host/files/even-functions.sh
 . ../../host/inspect/port-state.sh
 
 save_snapshot() {
-  saving_bin=$1 saving_url=$2 saving_address=$3 saving_port=$4 saving_file=$5
-  shift 5
+  saving_bin=$1 saving_url=$2 saving_address=$3 saving_port=$4 saving_file=$5 saving_rate=$6
+  shift 6
   saving_pid='' saving_watcher=''
   trap clean_up_saving EXIT
   trap 'exit 1' HUP INT TERM PIPE
   # With one thread and fewer garbage collections, etcdctl needs half the processor time and 15 MB more memory.
-  GOMAXPROCS=1 GOGC=400 ETCDCTL_API=3 "$saving_bin/etcdctl" --endpoints="$saving_url" "$@" snapshot save "$saving_file" >&2 &
+  run_evenly "$saving_file.part" "$saving_rate" env GOMAXPROCS=1 GOGC=400 ETCDCTL_API=3 \
+    "$saving_bin/etcdctl" --endpoints="$saving_url" "$@" snapshot save "$saving_file" >&2 &
   saving_pid=$!
   watch_saving &
   saving_watcher=$!

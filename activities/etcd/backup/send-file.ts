@@ -1,12 +1,13 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { dirname } from 'node:path/posix'
 import type { Readable } from 'node:stream'
+import { atMost } from '../../common/at-most.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { Transform } from './age.ts'
-import { digestFunction } from '../../host/files/shell-functions.ts'
+import { digestFunction, evenFunctions } from '../../host/files/shell-functions.ts'
 import type { BucketFiles, ReadableFiles } from './files.ts'
 import { streamOf } from './unpack.ts'
 
@@ -24,6 +25,8 @@ export interface Sending {
   readonly arrives?: string
   /** Changes the data on its way: encrypts it. */
   readonly through?: Transform
+  /** Default: no limit. */
+  readonly bytesPerSecond?: number
   readonly signal: AbortSignal
   /** Gets the number of bytes read so far. */
   readonly onProgress?: (readBytes: number) => void
@@ -44,7 +47,7 @@ export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFi
   await prepareTarget(to)
   try {
     const sent = await passOn(sending, async (open) => {
-      const write = ['sh', '-c', 'umask 077; cat >"$1"', 'receive', part]
+      const write = ['sh', '-c', `${evenFunctions}umask 077; write_evenly "$1"`, 'receive', part]
       const what = sending.from.files.label(sending.from.path)
       const { code, stderr } = await pipeTo(to.host, what, write, open, sending.signal)
       if (code !== 0)
@@ -87,12 +90,14 @@ export async function digestOfFile(files: ReadableFiles, path: string): Promise<
 
 /** Keeps the errors of the source, because the receiver only sees the stream end. */
 async function passOn(sending: Sending, write: (open: () => Readable) => Promise<void>): Promise<SentFile> {
-  const { from, through = (read) => read, onProgress } = sending
+  const { from, through = (read) => read, onProgress, bytesPerSecond = 0 } = sending
   const [read, arrived] = [tally(onProgress), tally()]
   const broken: Error[] = []
   const streams: Readable[] = []
   const open = (): Readable => {
-    const whole = counted(from.files.read(from.path), read, () => whyNotRead(sending, read))
+    const whole = counted(atMost(bytesPerSecond, from.files.read(from.path)), read, () =>
+      whyNotRead(sending, read),
+    )
     const passed = counted(through(whole), arrived).on('error', (error) => broken.push(error))
     streams.push(passed, whole)
     return passed

@@ -3,19 +3,23 @@ import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { atMost } from '../../common/at-most.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
+import { measureSize } from '../../host/inspect/room.ts'
 import { SshHost } from '../../host/ssh/hosts.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
-import { prepareEtcdctl } from './etcdctl-access.ts'
+import { hashTimeoutMs } from '../client/compare-hashes.ts'
+import { ifAnswered } from '../client/errors.ts'
+import { prepareEtcdctl, prepareEtcdctlOn } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
-import { plainName } from '../../host/files/shell-functions.ts'
+import { evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { hex32, keysHash, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-script.ts'
+import { hex32, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-script.ts'
 
-/** A verified snapshot on the member's own host. */
+/** A verified snapshot on the host that took it. */
 export interface TakenSnapshot extends SnapshotFacts {
   readonly path: string
   /** Number of keys at its revision; -1 if the revision was compacted before they were counted. */
@@ -28,6 +32,8 @@ export interface TakenSnapshot extends SnapshotFacts {
 export interface SnapshotRequest {
   readonly cluster: Cluster
   /** Host of the member. */
+  readonly from: string
+  /** The host that takes the snapshot: that of the member, or a spare. */
   readonly host: string
   /** Directory on that host for the snapshot. */
   readonly directory: string
@@ -36,68 +42,96 @@ export interface SnapshotRequest {
   readonly tag: string
   /** Size of the member's database, for the check of free space. */
   readonly dbSizeBytes: number
+  readonly bytesPerSecond: number
+  /** A snapshot of the member that the host has already. */
+  readonly received?: string
 }
 
 /**
- * Takes a snapshot of a member into a directory of its own host, as a remote job. The file is written under a temporary
- * name, verified, and renamed to `PREFIX-rREVISION-TAG.db`. A retry finds the file of the first try.
+ * Takes a snapshot of a member into a directory of a host, as a remote job. The file is written under a temporary name,
+ * verified, and renamed to `PREFIX-rREVISION-TAG.db`. A retry finds the file of the first try.
  */
 export async function takeSnapshot(context: ActionContext, taking: SnapshotRequest): Promise<TakenSnapshot> {
-  const { cluster, directory, prefix, tag, dbSizeBytes } = taking
+  const { cluster, from, directory, prefix, tag, dbSizeBytes, bytesPerSecond } = taking
   const host = context.host(taking.host)
-  const layout = layoutOn(cluster, taking.host)
-  const access = await attempt(() => prepareEtcdctl(host, cluster, layout))
-  const { flags, login } = 'value' in access ? access.value : { flags: [], login: '' }
+  const layout = layoutOn(cluster, from)
+  const isOwn = taking.host === from
+  const received = taking.received ?? `${directory}/${plainName(prefix)}-${plainName(tag)}.received`
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
-  const words = [layout.binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need]
-  const port = [layout.clientAddress ?? layout.address, String(layout.clientPort)]
-  const save = (key: string) =>
+  const { binDir } = layoutOn(cluster, taking.host)
+  const words = [binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need, received]
+  const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
+  const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
     host.job(
-      key,
-      { argv: ['sh', '-c', script, 'backup', ...words, ...port, ...flags], stdin: `${login}\n` },
+      jobKey(context, [...(isOwn ? [] : [tag]), ...part].join('.') || undefined),
+      { argv: ['sh', '-c', script, 'backup', ...words, ...more, ...flags], stdin: `${login}\n` },
       { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
     )
   const saveThroughWorker = async () => {
-    await sendSnapshot(context, taking, `${directory}/${plainName(prefix)}-${plainName(tag)}.received`)
-    return save(jobKey(context, 'received'))
+    await sendSnapshot(context, taking, received)
+    return save(['received'])
   }
-  const { stdout } =
-    'why' in access
-      ? await saveThroughWorker()
-      : await save(jobKey(context)).catch((error: unknown) => {
-          if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
-          throw error
-        })
+  const saveAnyWay = async () => {
+    if (taking.received !== undefined && (await measureSize(host, received)) !== undefined)
+      return save(['kept'])
+    const access = isOwn
+      ? await attempt(() => prepareEtcdctl(host, cluster, layout)).then((read) =>
+          'why' in read ? undefined : read.value,
+        )
+      : await prepareEtcdctlOn(context, cluster, taking)
+    if (access === undefined) return saveThroughWorker()
+    return save([], access).catch((error: unknown) => {
+      if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
+      throw error
+    })
+  }
+  const { stdout } = await saveAnyWay()
   const lines = stdout.split('\n').filter(Boolean)
-  const hashed = keysHash.safeParse(JSON.parse(lineOf(lines, 'kvhash') || '[]'))
+  const facts = snapshotFacts(lines, host.name)
+  return { ...facts, path: lineOf(lines, 'file'), ...(await readKeysAt(context, taking, facts.revision)) }
+}
+
+/** Asks the member what a restore of its snapshot must bring back. */
+async function readKeysAt(
+  { cluster: etcd, signal }: ActionContext,
+  { cluster, from, dbSizeBytes }: SnapshotRequest,
+  revision: number,
+): Promise<Pick<TakenSnapshot, 'keys' | 'kvHash' | 'compactRevision'>> {
+  const endpoint = etcd(cluster.name).endpoint(from)
+  const options = { signal, timeoutMs: hashTimeoutMs(dbSizeBytes) }
+  // A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0.
+  const at = Math.max(1, revision)
+  const [counted, hashed] = await Promise.all([
+    ifAnswered(endpoint.count(Buffer.alloc(0), at, options)),
+    ifAnswered(endpoint.hash(at, options)),
+  ])
   return {
-    ...snapshotFacts(lines, host.name),
-    path: lineOf(lines, 'file'),
-    keys: Number(lineOf(lines, 'count') || -1),
-    ...(hashed.success
-      ? { kvHash: hex32(hashed.data[0].HashKV.hash), compactRevision: hashed.data[0].HashKV.compact_revision }
-      : { kvHash: '', compactRevision: 0 }),
+    keys: counted?.keys ?? -1,
+    kvHash: hashed ? hex32(hashed.hash) : '',
+    compactRevision: hashed?.compactRevision ?? 0,
   }
 }
 
 /** With access control by certificates, a member's own certificate names no user that may take a snapshot. */
 const turnedAway = /auth: |etcdserver: (user name (is empty|not found)|permission denied)/
 
-/** Writes a member's snapshot to a file on its host, with the worker's own access. `script` verifies the file. */
+/** Writes a member's snapshot to a file on a host, with the worker's own access. `script` verifies the file. */
 async function sendSnapshot(
   context: ActionContext,
-  { cluster, host: name }: SnapshotRequest,
+  { cluster, from, host: name, bytesPerSecond }: SnapshotRequest,
   file: string,
 ): Promise<void> {
   const { signal } = context
   const host = context.host(name)
-  host.refuseTransfer?.(`the snapshot of the member on ${name}`)
+  host.refuseTransfer?.(`the snapshot of the member on ${from}`)
   if (!(host instanceof SshHost))
     throw new TypeError('Snapshots can only be sent to hosts made by createHosts.')
   const failures: unknown[] = []
-  const snapshot = context.cluster(cluster.name).endpoint(name).snapshot({ signal })
-  const stdin = Readable.from(snapshot, { objectMode: false }).on('error', (error) => failures.push(error))
-  const receive = 'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1" || { rm -f "$1"; exit 1; }'
+  const snapshot = context.cluster(cluster.name).endpoint(from).snapshot({ signal })
+  const stdin = Readable.from(atMost(bytesPerSecond, snapshot), { objectMode: false }).on('error', (error) =>
+    failures.push(error),
+  )
+  const receive = `${evenFunctions}umask 077; mkdir -p "$(dirname "$1")" && (write_evenly "$1") || { rm -f "$1"; exit 1; }`
   const { code, stderr } = await host
     .send(['sh', '-c', receive, 'receive', file], { stdin, signal })
     .catch((error: unknown) => Promise.reject(failures[0] ?? error))

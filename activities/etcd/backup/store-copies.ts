@@ -12,10 +12,12 @@ import type { TakenSnapshot } from './snapshot.ts'
 import { type Backup, type BackupPlace, findBackups } from './store.ts'
 
 export interface Storing {
-  /** The host of the member, which has the snapshot. */
+  /** The host that has the snapshot. */
   readonly from: string
   readonly taken: TakenSnapshot
   readonly encrypt: Transform | undefined
+  /** For each place. */
+  readonly bytesPerSecond: number
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
 }
 
@@ -66,13 +68,14 @@ export async function storeCopies(
 async function storeFile(
   context: ActionContext,
   { host, directory, path }: BackupPlace & { readonly path: string },
-  { from, taken, encrypt, facts }: Storing,
+  { from, taken, encrypt, facts, bytesPerSecond }: Storing,
 ): Promise<SentFile> {
   if (host === from && path === taken.path) return taken
   const { signal } = context
   const sending: Sending = {
     from: { files: hostFiles(context.host(from), signal), path: taken.path },
     sha256: taken.sha256,
+    bytesPerSecond,
     signal,
     ...(encrypt && { through: encrypt }),
     onProgress: (done) => context.progress({ text: 'storing', done, total: taken.sizeBytes, unit: 'bytes' }),

@@ -7,14 +7,15 @@
 #   dir             the directory for the snapshot
 #   prefix, tag     the parts of its name
 #   need            the KiB that must be free
+#   received        a file that is taken in the place of a new snapshot, if it is there
+#   rate            the most bytes a second, or 0
 #   address, port   those of the URL
 #   the rest        flags of etcdctl
 # Stdin: a line with the login, which may be empty.
-# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, `file PATH`, `count KEYS` and `kvhash JSON`. The last
-# two are missing if the revision was compacted before.
+# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, and `file PATH`.
 # Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is damaged.
 #
-# The script saves nothing if it finds the file of an earlier try, or a file `PREFIX-TAG.received` from the worker.
+# The script saves nothing if it finds the file of an earlier try.
 
 . ../../host/files/free-function.sh
 . ../host/exit-functions.sh
@@ -22,8 +23,10 @@
 . ./save-snapshot-function.sh
 . ./snapshot-functions.sh
 
-bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 address=$7 port=$8
+bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 received=$7 rate=$8
 shift 8
+address=$1 port=$2
+shift 2
 read_login
 
 umask 077
@@ -34,13 +37,13 @@ file=
 for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
 part=$dir/$prefix-$tag.unverified
 rm -f "$part" "$part.part"
-if [ -f "$dir/$prefix-$tag.received" ]; then
+if [ -f "$received" ]; then
   trap 'rm -f "$part"' EXIT
-  mv "$dir/$prefix-$tag.received" "$part" || exit 1
+  mv "$received" "$part" || exit 1
 elif [ -z "$file" ]; then
   free=$(free_kib "$dir")
   [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
-  save_snapshot "$bin" "$url" "$address" "$port" "$part" "$@" || fail 'etcdctl snapshot save failed'
+  save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" || fail 'etcdctl snapshot save failed'
 fi
 
 told=$(verify_snapshot "${file:-$part}") || exit 85
@@ -52,10 +55,3 @@ if [ -z "$file" ]; then
   mv "$part" "$file" || exit 1
 fi
 printf '%s\nfile %s\n' "$told" "$file"
-
-# The count ignores the limit. etcdctl 3.4 has no --count-only.
-count=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" get '' --from-key --keys-only --limit=1 --rev="$revision" -w fields 2>/dev/null) &&
-  echo "count $(printf '%s\n' "$count" | sed -n 's/^"Count" : //p' | tail -n 1)" &
-hash=$(ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$url" "$@" endpoint hashkv --rev="$revision" -w json 2>/dev/null) && echo "kvhash $hash"
-wait
-exit 0

@@ -66,7 +66,7 @@ async function hashesNow(
     // One member at a time, because a member accepts no writes while it reads its whole store (docs/safety.md).
     for (const [at, { member, host }] of holders.entries()) {
       const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
-      const timeoutMs = 10_000 + dbSizeBytes / slowestBytesPerMs
+      const timeoutMs = hashTimeoutMs(dbSizeBytes)
       try {
         const hash = await hashAt(etcd.endpoint(host), revision, { timeoutMs, ...options })
         hashes.push({ ...hash, member, version })
@@ -100,8 +100,8 @@ async function hashAt(endpoint: EtcdEndpoint, revision: number, options: CallOpt
   }
 }
 
-/** The read speed of a slow disk. */
-const slowestBytesPerMs = 50_000
+/** A slow disk reads 50 MB a second. */
+export const hashTimeoutMs = (dbSizeBytes: number): number => 10_000 + dbSizeBytes / 50_000
 
 function messageOf(error: unknown): string {
   if (error instanceof EtcdError) return error.message.replace(/\.$/, '')

@@ -1,6 +1,14 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import { defineAction } from '../../engine/action/action.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { findBandwidth } from '../backup/bandwidth.ts'
+import { prepareEtcdctlOn } from '../backup/etcdctl-access.ts'
+import { noneReceived, receivedSnapshot } from '../backup/received.ts'
+import { canKeepOn } from '../backup/spare-for-backup.ts'
+import { ownDirectory } from '../backup/store.ts'
+import { ifAnswered } from '../client/errors.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -25,6 +33,10 @@ export const copy = defineAction({
     from: z.string().describe('The host to copy from'),
     to: z.string().describe('The host to copy to'),
     exact: z.boolean().describe('The copy must be identical, and etcd is stopped on the source'),
+    keepSnapshot: z
+      .boolean()
+      .default(false)
+      .describe('Without exact: keep what the member sends for etcd.backup, if the host can take a backup'),
   }),
   output: z.strictObject({
     path: z.string().describe('The path of the copy'),
@@ -39,15 +51,18 @@ export const copy = defineAction({
     via: z.string().describe('"direct" from host to host, or "relay" through the worker'),
     viaBecause: z.string().describe('The reason for "relay", else ""'),
     durationMs: z.int().describe('Duration in milliseconds'),
+    snapshot: receivedSnapshot.describe('With keepSnapshot, the input `received` of etcd.backup'),
   }),
   example: { cluster: 'demo', from: 'host-1', to: 'host-4', exact: true },
+  complete: (given) => ({ snapshot: noneReceived, ...given }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [logsAlike, sourceSound, sourceClosed, targetUsable],
-  run: async ({ cluster: name, from, to, exact }, context) => {
+  run: async ({ cluster: name, from, to, exact, keepSnapshot }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
     const { data: toPath, log: toLog } = await findStaging(context.host(to), target, context.run)
     const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
+    const bytesPerSecond = await findBandwidth(context, cluster)
     const copyDirectory = (request: CopyRequest) =>
       exact ? copyExactly(request) : copyAhead(request, sealedSegments)
     const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
@@ -58,25 +73,32 @@ export const copy = defineAction({
         toPath: path,
         key: jobKey(context, part),
         keeps: exact ? keeps : [...keeps, ...spareSegments],
+        bytesPerSecond,
         signal: context.signal,
         onProgress: (progress) => context.progress(shown(progress)),
       }).catch(asRefusal)
     const copyData = (keeps: readonly string[]) => copyPart(source.dataDir, toPath, { keeps })
     const copyRunning = async () => {
       const endpoint = context.cluster(name).endpoint(from)
-      const member = { endpoint, cluster, layout: source, binDir: target.binDir }
-      const [place, others] = await Promise.all([
-        receiveDatabase(member, route, context.signal),
-        copyData([databaseFile]),
+      const [access, kept] = await Promise.all([
+        prepareEtcdctlOn(context, cluster, { from, host: to }),
+        keepSnapshot ? findFileToKeep(context, cluster, { from, to }) : '',
       ])
-      await place?.()
-      return place ? others : copyData([])
+      const member = { endpoint, access, layout: source, binDir: target.binDir, bytesPerSecond, kept }
+      const begunAt = new Date().toISOString()
+      const copying = copyData([databaseFile])
+      // Two transfers at once would take twice the limit.
+      if (bytesPerSecond > 0) await copying
+      const [place, others] = await Promise.all([receiveDatabase(member, route, context.signal), copying])
+      if (!place) return { ...(await copyData([])), snapshot: noneReceived }
+      await place()
+      return { ...others, snapshot: kept === '' ? noneReceived : { from, host: to, path: kept, begunAt } }
     }
     const data = exact
-      ? await copyData((await hasDatabase(route)) ? [databaseFile] : [])
+      ? { ...(await copyData((await hasDatabase(route)) ? [databaseFile] : [])), snapshot: noneReceived }
       : await copyRunning()
-    const { files, bytesTotal, bytesSent, digest, via, viaBecause = '', durationMs } = data
-    const way = { path: toPath, via, viaBecause }
+    const { files, bytesTotal, bytesSent, digest, via, viaBecause = '', durationMs, snapshot } = data
+    const way = { path: toPath, via, viaBecause, snapshot }
     const apart = logApart(source)
     if (apart === undefined) return { ...way, files, bytesTotal, bytesSent, digest, durationMs }
     const log = await copyPart(apart, toLog, { part: 'log' })
@@ -90,6 +112,19 @@ export const copy = defineAction({
     }
   },
 })
+
+/** Returns "" if the new host cannot take a backup. The next backup there removes a file of this name that none has used. */
+async function findFileToKeep(
+  context: ActionContext,
+  cluster: Cluster,
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+): Promise<string> {
+  const endpoint = context.cluster(cluster.name).endpoint(from)
+  const status = await ifAnswered(endpoint.status({ signal: context.signal }))
+  if (!status || !(await canKeepOn(context, cluster, to, status))) return ''
+  const tag = createHash('sha256').update(jobKey(context)).digest('hex').slice(0, 10)
+  return `${ownDirectory(context.host(to))}/${plainName(cluster.name)}-${tag}.received`
+}
 
 /** A directory may have changed since the preconditions were checked. */
 function asRefusal(error: unknown): never {

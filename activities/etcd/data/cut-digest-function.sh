@@ -1,19 +1,22 @@
 #!/bin/sh
 # A function that turns a snapshot into a database.
 #
-#   cut_digest FILE   cuts the SHA-256 off the end; removes the file and returns 85 if it does not match
+#   cut_digest FILE [KEPT]   cuts the SHA-256 off the end; removes the file and returns 85 if it does not match. With
+#                            KEPT, it first copies the snapshot there, if it can
 #
 # It overwrites `size` and `expected`.
 
 . ../../host/files/digest-function.sh
+. ../../host/files/even-functions.sh
 
 cut_digest() {
+  [ -z "$2" ] || { mkdir -p "${2%/*}" && (write_evenly "$2") <"$1"; } || rm -f "$2"
   size=$(($(wc -c <"$1") - 32))
   if [ "$size" -gt 0 ]; then
     expected=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')
     dd if=/dev/null of="$1" bs=1 seek="$size" count=0 2>/dev/null
     [ "$(digest <"$1")" != "$expected" ] || return 0
   fi
-  rm -f "$1"
+  rm -f "$1" ${2:+"$2"}
   return 85
 }

@@ -1,8 +1,8 @@
 import { basename, dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
-import { clientUrl, type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { isLoopback } from '../../../dsl/util/address.ts'
-import { prepareEtcdctl } from '../backup/etcdctl-access.ts'
+import { clientUrl, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { atMost } from '../../common/at-most.ts'
+import type { EtcdctlAccess } from '../backup/etcdctl-access.ts'
 import { ActionError } from '../../common/failure.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
@@ -27,10 +27,15 @@ interface Route {
 /** The running member, as the worker and as the host of the copy ask it. */
 export interface Member {
   readonly endpoint: EtcdEndpoint
-  readonly cluster: Cluster
+  /** Undefined if the host of the copy cannot ask it. */
+  readonly access: EtcdctlAccess | undefined
   readonly layout: EtcdLayout
   /** The directory of etcd's programs on the host of the copy. */
   readonly binDir: string
+  /** 0 for no limit. */
+  readonly bytesPerSecond: number
+  /** A file on the host of the copy that also gets the snapshot, or "". */
+  readonly kept: string
 }
 
 /**
@@ -53,22 +58,28 @@ export async function receiveDatabase(
   const received = `${dirname(toPath)}/.${basename(toPath).replace(/^\./, '')}.db`
   const isWhole =
     (await save(member, route, received)) ||
-    (await retryOverBreaks(signal, () => receive(member.endpoint, to, received, signal)))
+    (await retryOverBreaks(signal, () => receive(member, to, received, signal)))
   return isWhole ? () => place(route, received, snapshots) : undefined
 }
 
-/** Returns false if the host of the copy cannot save the database: it may have no etcdctl, no certificate or no way. */
+/** Returns false if the host of the copy cannot save the database. */
 async function save(
-  { cluster, layout, binDir }: Member,
-  { from, to }: Route,
+  { access, layout, binDir, bytesPerSecond, kept }: Member,
+  { to }: Route,
   file: string,
 ): Promise<boolean> {
   const address = layout.clientAddress ?? layout.address
-  // On another machine, that address would lead to another etcd.
-  if (isLoopback(address) && from.address !== to.address) return false
-  const access = await prepareEtcdctl(from, cluster, layout).catch(() => undefined)
   if (!access) return false
-  const words = [binDir, clientUrl(layout), address, String(layout.clientPort), file, ...access.flags]
+  const words = [
+    binDir,
+    clientUrl(layout),
+    address,
+    String(layout.clientPort),
+    file,
+    kept,
+    String(bytesPerSecond),
+    ...access.flags,
+  ]
   const saved = to.exec({
     argv: ['sh', '-c', saveScript, 'database', ...words],
     stdin: `${access.login}\n`,
@@ -85,14 +96,14 @@ async function save(
 }
 
 async function receive(
-  member: EtcdEndpoint,
+  { endpoint, bytesPerSecond, kept }: Member,
   to: SshHost,
   file: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const argv = ['sh', '-c', receiveScript, 'database', file]
+  const argv = ['sh', '-c', receiveScript, 'database', file, kept]
   const failures: unknown[] = []
-  const stdin = Readable.from(member.snapshot({ signal }), { objectMode: false })
+  const stdin = Readable.from(atMost(bytesPerSecond, endpoint.snapshot({ signal })), { objectMode: false })
   stdin.on('error', (error) => failures.push(error))
   const { code, stderr } = await to.send(argv, { stdin, signal }).catch((error: unknown) => {
     if (failures[0] instanceof EtcdError) return { code: INCOMPLETE, stderr: '' }

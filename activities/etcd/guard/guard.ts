@@ -181,7 +181,7 @@ export function refusalsOfPause(seen: Inspection, { member, outage }: Pause['pau
 function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
     // A removal cannot be undone.
-    const looked = await inspectWithData(context, cluster, [], 'fresh')
+    const looked = await inspectWithData(context, cluster, [], 'none')
     const { seen } = looked
     const member = memberMeant(seen.members, removes.member, removes.id)?.name
     const source = clusterNamed(context.inventory, cluster)

@@ -6,7 +6,7 @@ import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
-import { readFreshHashes, readRecentHashes } from './recent-hashes.ts'
+import { readHashes, type Reuse } from './recent-hashes.ts'
 
 /**
  * Inspects a cluster while its membership changes. Asks each member on the host that its peer URL names, because the
@@ -57,14 +57,13 @@ export interface DataSeen {
 }
 
 /**
- * Inspects a cluster and compares the data of its voters. Inspects it again if the comparison took long. With
- * `fresh`, it does not rely on a recent comparison.
+ * Inspects a cluster and compares the data of its voters. Inspects it again if the comparison took long.
  */
 export async function inspectWithData(
   context: ActionContext,
   name: string,
   tolerate: readonly AlarmKind[] = [],
-  hashes: 'recent' | 'fresh' = 'recent',
+  reuse: Reuse = 'run',
 ): Promise<DataSeen> {
   const look = () => inspectAsItIs(context, name, tolerate)
   const seen = await look()
@@ -72,7 +71,7 @@ export async function inspectWithData(
   const voters = seen.members
     .filter(({ id, reachable, isLearner, stray }) => id !== '' && reachable && !isLearner && !stray)
     .map(({ name: member, host, id }) => ({ member, host, id }))
-  const held = await (hashes === 'fresh' ? readFreshHashes : readRecentHashes)(context, name, voters)
+  const held = await readHashes(context, name, voters, reuse)
   return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }
 }
 

@@ -10,7 +10,7 @@ import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { withData } from './judge-data.ts'
-import { readFreshHashes, type Voter } from './recent-hashes.ts'
+import { readHashes, type Voter } from './recent-hashes.ts'
 import { supposedInspection } from './supposed-inspection.ts'
 import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -34,8 +34,12 @@ export const inspect = defineAction({
       .boolean()
       .default(true)
       .describe(
-        'Also compare the keys of all members. This reads the whole store of each member, one member at a time',
+        'Also compare the keys of all members. This reads the whole store of each member, one member at a time. A gate relies on equal hashes for twenty times as long as that took',
       ),
+    recent: z
+      .boolean()
+      .default(false)
+      .describe('Rely on equal hashes that an earlier step of the run has found, as the guards do'),
     tolerate: z
       .array(z.enum(['NOSPACE']))
       .default([])
@@ -46,10 +50,10 @@ export const inspect = defineAction({
   output: inspection,
   example: { cluster: 'demo', at: { 'etcd-1': 'host-4' } },
   complete: supposedInspection,
-  run: ({ cluster, ...asked }, context) =>
+  run: ({ cluster, recent, ...asked }, context) =>
     inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
       ...asked,
-      compare: (voters) => readFreshHashes(context, cluster, voters),
+      compare: (voters) => readHashes(context, cluster, voters, recent ? 'run' : 'step'),
       signal: context.signal,
     }),
 })

@@ -43,14 +43,17 @@ const counting = (cluster: EtcdCluster): EtcdCluster => ({
   }),
 })
 
-const contextOf = (run: string) =>
+const contextOf = (run: string, step = 'guarded') =>
   ({
+    step,
     run: { key: run },
     inventory: { file: 'inventory.yaml', clusters: { test: etcd.inventory } },
     cluster: () => counting(pool.cluster(etcd.inventory)),
   }) as unknown as ActionContext
 
-const step = () => inspect.prepare({ cluster: 'test' }).run(contextOf('one'))
+let steps = 0
+const step = (input = {}, path = `step-${++steps}`) =>
+  inspect.prepare({ cluster: 'test', ...input }).run(contextOf('one', path))
 const guard = async (run = 'one') => (await inspectWithData(contextOf(run), 'test')).held.outcome
 
 test('a guard relies on an inspection for twenty times as long as it took', async () => {
@@ -66,6 +69,20 @@ test('an inspection always compares', async () => {
   await step()
   await step()
   expect(hashes).toBe(9)
+})
+
+test('unless it may rely on an earlier step', async () => {
+  await step()
+  await step({ recent: true })
+  expect(hashes).toBe(3)
+})
+
+test('a gate that waits hashes for a twentieth of the time, and so still finds wrong data', async () => {
+  for (let poll = 0; poll < 5; poll++) await step({}, 'gate')
+  expect(hashes).toBe(3)
+  wrongHost = 'b'
+  nowMs += 600
+  expect(await step({}, 'gate')).toMatchObject({ differing: ['b'] })
 })
 
 test('the guard of another run compares again', async () => {
@@ -84,7 +101,7 @@ test('a guard forgets equal hashes once an inspection has found different ones',
 test('a removal never relies on an earlier comparison', async () => {
   await step()
   wrongHost = 'b'
-  expect((await inspectWithData(contextOf('one'), 'test', [], 'fresh')).held.outcome).toBe('different')
+  expect((await inspectWithData(contextOf('one'), 'test', [], 'none')).held.outcome).toBe('different')
 })
 
 test('a guard compares again after somebody else has defragmented a member', async () => {

@@ -8,53 +8,40 @@ export interface Voter extends Holder {
 interface Comparison {
   /** The run, the voters and their databases that the result is valid for. */
   readonly scope: string
+  /** The step that compared. */
+  readonly step: string
   readonly held: HashVerdict
   readonly expiresMs: number
 }
 
-/** The last comparison of each cluster, if it found the same data on all voters. */
+/** The last comparison of each cluster, if it found no wrong data. */
 const cache = new Map<string, Comparison>()
 
-/**
- * Compares the voters' hashes now. A member accepts no writes while it reads its store, so the result "same" stays valid
- * for twenty times as long as the comparison took. Any other result ends the validity of an earlier one.
- */
-export async function readFreshHashes(
-  context: ActionContext,
-  cluster: string,
-  voters: readonly Voter[],
-): Promise<HashVerdict> {
-  return compare(context, cluster, voters, await scopeOf(context, cluster, voters))
-}
+/** Whose earlier comparison may stand for a new one: nobody's, that of this step, such as a gate, or any of this run. */
+export type Reuse = 'none' | 'step' | 'run'
 
 /**
- * Returns this run's last comparison of the same voters while it is valid, and while none of them has restarted, been
- * defragmented or received a snapshot. Otherwise compares them now.
+ * Compares the voters' hashes. A member accepts no writes while it reads its store, so a good result stays valid for twenty
+ * times as long as the comparison took, unless a voter restarts, is defragmented or receives a snapshot. Any other result
+ * ends the validity of an earlier one.
  */
-export async function readRecentHashes(
+export async function readHashes(
   context: ActionContext,
   cluster: string,
   voters: readonly Voter[],
+  reuse: Reuse,
 ): Promise<HashVerdict> {
-  const scope = await scopeOf(context, cluster, voters)
-  const last = cache.get(keyOf(context, cluster))
-  if (last && last.scope === scope && performance.now() < last.expiresMs) return last.held
-  return compare(context, cluster, voters, scope)
-}
-
-/** `scope` is from before the comparison, so that a restart during it is noticed too. */
-async function compare(
-  context: ActionContext,
-  cluster: string,
-  voters: readonly Voter[],
-  scope: string | undefined,
-): Promise<HashVerdict> {
+  const { step, signal } = context
+  // The scope is from before the comparison, so that a restart during it is noticed too.
+  const [key, scope] = [keyOf(context, cluster), await scopeOf(context, cluster, voters)]
+  const last = cache.get(key)
   const startMs = performance.now()
-  const held = await compareHashes(context.cluster(cluster), voters, { signal: context.signal })
+  const isValid = last !== undefined && last.scope === scope && startMs < last.expiresMs
+  if (isValid && (reuse === 'run' || (reuse === 'step' && last.step === step))) return last.held
+  const held = await compareHashes(context.cluster(cluster), voters, { signal })
   const nowMs = performance.now()
-  const key = keyOf(context, cluster)
-  if (held.outcome === 'same' && scope !== undefined)
-    cache.set(key, { scope, held, expiresMs: nowMs + 20 * (nowMs - startMs) })
+  if ((held.outcome === 'same' || held.outcome === 'versions') && scope !== undefined)
+    cache.set(key, { scope, step, held, expiresMs: nowMs + 20 * (nowMs - startMs) })
   else cache.delete(key)
   return held
 }

@@ -12,7 +12,7 @@ import { startObstacles } from '../service/start-obstacles.ts'
 import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
-import { ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
+import { hasBegun, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { snapshotDecryptable } from './snapshot-distribute.ts'
 import { whyTooOld } from './snapshot-verify.ts'
 import { checkSurvivor } from './survivor-preconditions.ts'
@@ -134,12 +134,14 @@ async function roomOn(
   source: Source | undefined,
 ): Promise<Answer> {
   const host = context.host(name)
+  const isSeat = seats.some((seat) => seat.host === name)
+  if (isSeat && (await hasBegun(host, layoutOn(cluster, name), context))) return yes
   const bytes = source?.bytes ?? 0
   const own = source?.host === name ? source.needs : []
   const restoring = [
     ...own.filter(({ asCopy }) => !asCopy),
     snapshotNeed(host, bytes),
-    ...(seats.some((seat) => seat.host === name) ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
+    ...(isSeat ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
   ]
   return allOf(await Promise.all([hasRoom(host, restoring), own.length === 0 ? yes : hasRoom(host, own)]))
 }

@@ -20,7 +20,7 @@ import { servingEndpoint } from '../inspect/serving-endpoint.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
 import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
-import { receivedIn } from './snapshot-distribute.ts'
+import { receivedIn } from './received-copies.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster whose backup it is'),

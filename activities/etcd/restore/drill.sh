@@ -9,6 +9,7 @@
 # `digests SHA256…` for the values of the first 50, in base64. No value leaves the host.
 
 . ./throwaway-functions.sh
+. ../../host/files/even-functions.sh
 . ../backup/snapshot-functions.sh
 
 snapshot=$1 work=$2 sample=$3
@@ -18,9 +19,10 @@ throwaway_begin
 rm -rf "$work" && mkdir -p "$work" || exit 1
 verify_snapshot "$snapshot"
 if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; fi
-ETCDCTL_API=3 "$program" snapshot restore "$snapshot" --data-dir "$work/data" --name drill \
+(run_evenly "$work/data/member/snap/db" 0 env ETCDCTL_API=3 "$program" snapshot restore "$snapshot" \
+  --data-dir "$work/data" --name drill \
   --initial-cluster drill=http://127.0.0.1:1 --initial-advertise-peer-urls http://127.0.0.1:1 \
-  --initial-cluster-token "quorate-drill-$$" >&2 || fail 'the backup could not be restored'
+  --initial-cluster-token "quorate-drill-$$") >&2 || fail 'the backup could not be restored'
 throwaway_start "$work/data" drill
 throwaway_report
 if [ "$sample" -gt 0 ]; then

@@ -49,6 +49,17 @@ export const programsInstalled: Precondition<OnHost> = {
   },
 }
 
+/** A staged restore has checked the programs, and only has to be renamed. */
+export const programsUnlessStaged: Precondition<OnHost> = {
+  ...programsInstalled,
+  check: async (asked, context) => {
+    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
+    return (await hasBegun(context.host(asked.host), layout, context))
+      ? yes
+      : programsInstalled.check(asked, context)
+  },
+}
+
 export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   name: 'owner-known',
   requires: 'The user that etcd runs as is known, and exists on the host.',
@@ -167,7 +178,11 @@ export const roomForScratch: Precondition<{ readonly host: string; readonly path
 }
 
 /** Returns true if this run has restored data on the host, or has begun to. That data already takes its room. */
-async function hasBegun(host: RemoteHost, layout: EtcdLayout, { run }: ActionContext): Promise<boolean> {
+export async function hasBegun(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  { run }: ActionContext,
+): Promise<boolean> {
   const script = `${placeFunctions}[ -d "$(scratch_of "$1" "$2")" ] || [ -d "$(scratch_of "$1" "$2.early")" ]`
   const argv = ['sh', '-c', script, 'begun', layout.dataDir, scratchName('restore', run)]
   const { code } = await host.exec({ reads: true, argv, privileged: true })

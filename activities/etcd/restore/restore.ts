@@ -14,7 +14,7 @@ import { othersFenced } from './fence.ts'
 import {
   findDataOwner,
   ownerKnown,
-  programsInstalled,
+  programsUnlessStaged,
   roomForRestore,
   runbookForLoss,
   targetEmpty,
@@ -52,7 +52,7 @@ export const restoreSnapshot = defineAction({
     othersFenced,
     movable,
     targetEmpty,
-    programsInstalled,
+    programsUnlessStaged,
     ownerKnown,
     roomForRestore,
   ],

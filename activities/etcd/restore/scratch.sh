@@ -10,6 +10,7 @@
 # Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
 
 . ./throwaway-functions.sh
+. ../../host/files/even-functions.sh
 . ../backup/snapshot-functions.sh
 
 snapshot=$1 work=$2 name=$3 result=$4
@@ -19,13 +20,14 @@ throwaway_begin
 trap 'exit 1' PIPE
 mkdir -p "$work" || exit 1
 if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; fi
-ETCDCTL_API=3 "$program" snapshot restore "$snapshot" --data-dir "$work/data" --name "$name" \
+(run_evenly "$work/data/member/snap/db" 0 env ETCDCTL_API=3 "$program" snapshot restore "$snapshot" \
+  --data-dir "$work/data" --name "$name" \
   --initial-cluster "$name=http://127.0.0.1:1" --initial-advertise-peer-urls http://127.0.0.1:1 \
-  --initial-cluster-token "quorate-scratch-$$" >&2 </dev/null || fail 'the snapshot could not be restored'
+  --initial-cluster-token "quorate-scratch-$$") >&2 </dev/null || fail 'the snapshot could not be restored'
 throwaway_start "$work/data" "$name" --max-request-bytes 16000000
 echo "ready $throwaway_url $throwaway_keys"
 read -r word && [ "$word" = save ] || exit 0
-ctl --command-timeout="${limit}s" snapshot save "$work/saved.db" >&2 || fail 'the changed data could not be saved'
+ctl_writes=$work/saved.db.part ctl --command-timeout="${limit}s" snapshot save "$work/saved.db" >&2 || fail 'the changed data could not be saved'
 throwaway_stop
 verify_snapshot "$work/saved.db"
 { sync "$work/saved.db" 2>/dev/null || sync; } && mv "$work/saved.db" "$result"

@@ -17,7 +17,7 @@ import { EtcdError } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper, withToken } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
-import { receivedIn } from './snapshot-distribute.ts'
+import { receivedIn } from './received-copies.ts'
 
 /** A throw-away etcd with the data of a snapshot. Changes to it are not recorded, because it is no member. */
 export interface ScratchEtcd {

@@ -6,20 +6,22 @@ import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import { listOf } from '../../common/given.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { decryption } from '../backup/age.ts'
+import { findBandwidth } from '../backup/bandwidth.ts'
 import { readableAt } from '../backup/files.ts'
 import { asSnapshot, openSnapshot } from '../backup/unpack.ts'
 import { sendFile } from '../backup/send-file.ts'
-import { digestFunction, plainName } from '../../host/files/shell-functions.ts'
+import { digestFunction, evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import type { Backup } from '../backup/store.ts'
 import { backupView, viewOf } from '../backup/view.ts'
 import { allOf, no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
-import { hasRoom } from '../../host/inspect/room.ts'
+import { hasRoom, measureSize } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
+import { noteSent, readSent, receivedIn } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
 
@@ -61,10 +63,18 @@ const roomForSnapshot: Precondition<{
   },
 }
 
+const distributed = z.strictObject({
+  paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
+  sha256: z.string().describe('SHA-256 of the file on every host'),
+  backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),
+  hashed: z.boolean().describe('The snapshot had a hash of its own'),
+  unknown: z.array(z.string()).describe('What nobody can know about it, as sentences'),
+})
+
 export const snapshotDistribute = defineAction({
   name: 'snapshot.distribute',
   title: 'send the snapshot to the hosts',
-  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts and unpacks it on its way through the worker, by its content: age, gzip, zlib, zip and zstd, to a database of at most 32 GiB. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot.',
+  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts and unpacks it on its way through the worker, by its content: age, gzip, zlib, zip and zstd, to a database of at most 32 GiB. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot, and a later step of the run with the same inputs finds the copies.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -81,13 +91,7 @@ export const snapshotDistribute = defineAction({
       .default(false)
       .describe('Add the hash to a database that has none, so that it can be restored. `hashed` tells of it'),
   }),
-  output: z.strictObject({
-    paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
-    sha256: z.string().describe('SHA-256 of the file on every host'),
-    backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),
-    hashed: z.boolean().describe('The snapshot had a hash of its own'),
-    unknown: z.array(z.string()).describe('What nobody can know about it, as sentences'),
-  }),
+  output: distributed,
   example: {
     cluster: 'demo',
     host: 'host-4',
@@ -104,22 +108,32 @@ export const snapshotDistribute = defineAction({
   }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [snapshotDecryptable, roomForSnapshot],
-  run: async ({ cluster: name, ...asked }, context) => {
+  probe: async (asked, context) => {
+    const noted = distributed.safeParse(await readSent(context, asked)).data
+    const sizes = Object.entries(noted?.paths ?? {}).map(([host, path]) =>
+      measureSize(context.host(host), path),
+    )
+    return (await Promise.all(sizes)).includes(undefined) ? undefined : noted
+  },
+  run: async (given, context) => {
+    const { cluster: name, ...asked } = given
     const cluster = clusterNamed(context.inventory, name)
     const found = await findSnapshot(context, cluster, asked)
     if ('is' in found) throw new ActionError(found.why)
     const { backup } = found
-    const distribution = { ...asked, backup }
+    const distribution = { ...asked, backup, bytesPerSecond: await findBandwidth(context, cluster) }
     const file = basename(asked.path).replace(/(\.(age|gz|zlib|zip|zst))+$/, '') || 'snapshot'
     const { first, isBare } = passesWorker(asked.host, found)
       ? await sendToFirst(context, cluster, file, distribution)
       : await copyOnSource(context, file, distribution)
-    return {
+    const output = {
       ...(await spread(context, first, file, distribution)),
       backups: backup ? [viewOf(backup, '', 'sound')] : [],
       hashed: !isBare,
       unknown: unknownAbout({ backup, isBare }),
     }
+    await noteSent(context, given, output)
+    return output
   },
 })
 
@@ -132,6 +146,7 @@ interface Distribution {
   readonly to: readonly string[]
   readonly addHash: boolean
   readonly backup: Backup | undefined
+  readonly bytesPerSecond: number
 }
 
 interface Distributed {
@@ -150,7 +165,7 @@ async function sendToFirst(
   context: ActionContext,
   cluster: Cluster,
   file: string,
-  { host, path, to: [target = ''], addHash, backup }: Distribution,
+  { host, path, to: [target = ''], addHash, backup, bytesPerSecond }: Distribution,
 ): Promise<FirstCopy> {
   const first = context.host(target)
   const place = { host: first, path: `${receivedIn(first, context)}/${file}` }
@@ -176,6 +191,7 @@ async function sendToFirst(
   await sendFile(
     {
       from: { files: { label: () => where, read }, path },
+      bytesPerSecond,
       signal: context.signal,
       onProgress: (done) => context.progress({ text: `sending to ${target}`, done, unit: 'bytes' }),
       ...(sha256 !== undefined && { arrives: sha256 }),
@@ -201,7 +217,7 @@ async function spread(
   context: ActionContext,
   source: RemoteHost,
   file: string,
-  { path, to, backup }: Distribution,
+  { path, to, backup, bytesPerSecond }: Distribution,
 ): Promise<Distributed> {
   const directory = receivedIn(source, context)
   const others = to.filter((target) => target !== source.name)
@@ -220,6 +236,7 @@ async function spread(
           key: jobKey(context, target),
           // A restore checks the file again.
           flush: false,
+          bytesPerSecond: Math.ceil(bytesPerSecond / others.length),
           signal: context.signal,
         },
         () => arrived(context.host(target)),
@@ -233,11 +250,11 @@ async function spread(
 }
 
 /** Copies a file into a directory of its own. Arguments: file, directory, name of the copy. */
-const copyHere = String.raw`
+const copyHere = String.raw`${evenFunctions}
 umask 077
 [ -f "$1" ] || { echo "there is no file $1" >&2; exit 1; }
 [ "$1" != "$2/$3" ] || exit 0
-mkdir -p "$2" && cp "$1" "$2/$3.part" && mv "$2/$3.part" "$2/$3"
+mkdir -p "$2" && (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"
 `
 
 export const snapshotDiscard = defineAction({
@@ -266,17 +283,14 @@ export const snapshotDiscard = defineAction({
 async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
   // Released versions had one directory for all hosts of a machine.
   const own = receivedIn(host, context)
-  const copies = [own, `${own}.scratch`, `${host.workDir}/restore/${plainName(context.run.key)}`]
+  const copies = [
+    own,
+    `${own}.scratch`,
+    `${own}.sent`,
+    `${host.workDir}/restore/${plainName(context.run.key)}`,
+  ]
   const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
-}
-
-/**
- * Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. Several
- * hosts of the inventory may be one machine.
- */
-export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
-  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
 }
 
 /** Returns the SHA-256 of a file. Throws `ActionError` if the file does not exist. */

@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { defineAction } from '../../engine/action/action.ts'
+import { measureSize } from '../../host/inspect/room.ts'
+import type { Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
@@ -50,12 +52,7 @@ export const snapshotVerify = defineAction({
     const host = context.host(hostName)
     const [{ etcd: etcdVersion = '' }, { code, stdout, stderr }] = await Promise.all([
       readHostFacts(host, layout),
-      host.exec({
-        reads: true,
-        argv: ['sh', '-c', script, 'verify', layout.binDir, path, sha256],
-        privileged: true,
-        timeoutMs: 30 * 60_000,
-      }),
+      readOnce(context, host, [layout.binDir, path, sha256]),
     ])
     if (code !== 0 && code !== 85)
       throw new ActionError(`${path} on ${hostName} could not be read: ${stderr.trim()}`)
@@ -72,6 +69,24 @@ export const snapshotVerify = defineAction({
     return { ...facts, ok: fits && own, why, whole: true, fits, own, members, storageVersion, etcdVersion }
   },
 })
+
+/** What was read of each host's last whole snapshot. */
+const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()
+
+/** A file whose SHA-256 is known is read once in a run. Its restore checks it again. */
+async function readOnce(
+  { run }: ActionContext,
+  host: RemoteHost,
+  words: readonly [binDir: string, path: string, sha256: string],
+): Promise<Exited> {
+  const key = [run.key, ...words].join('\0')
+  const last = lastRead.get(host.name)
+  if (last?.key === key && (await measureSize(host, words[1])) !== undefined) return last.exited
+  const argv = ['sh', '-c', script, 'verify', ...words]
+  const exited = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 30 * 60_000 })
+  if (exited.code === 0 && words[2] !== '') lastRead.set(host.name, { key, exited })
+  return exited
+}
 
 const unreadable = {
   ok: false,

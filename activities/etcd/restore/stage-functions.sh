@@ -28,6 +28,7 @@
 # restore if its host was lost meanwhile, so the two do not share their directories.
 # shellcheck disable=SC2034 # The includer reads `early` and `early_log`.
 
+. ../../host/files/even-functions.sh
 . ../../host/inspect/place-functions.sh
 . ../backup/snapshot-functions.sh
 . ../host/exit-functions.sh
@@ -61,7 +62,7 @@ stage() {
     bumped=$bump
   fi
   # This also checks the snapshot's own SHA-256.
-  ETCDCTL_API=3 "$program" "$@" >&2 || fail "$program snapshot restore failed"
+  (run_evenly "$staged/member/snap/db" 0 env ETCDCTL_API=3 "$program" "$@") >&2 || fail "$program snapshot restore failed"
   flush
   printf '%s\nstatus %s\nbumped %s\n%s\n' "$run" "$status" "$bumped" "$made" >"$staged/$mark" || exit 1
 }

@@ -29,6 +29,7 @@
 # The functions exit with 85 if etcd fails. If the data has access control and does not accept the login, etcd is started
 # again with a certificate for `root`.
 
+. ../../host/files/even-functions.sh
 . ../../host/files/owner-function.sh
 . ../../host/inspect/port-state.sh
 . ../../host/ssh/stamp-function.sh
@@ -52,7 +53,9 @@ ctl() (
     unset ETCDCTL_USER
     set -- --cert="$throwaway_keys/crt" --key="$throwaway_keys/key" --insecure-skip-tls-verify "$@"
   fi
-  ETCDCTL_API=3 exec "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=2s --command-timeout=60s "$@"
+  set -- env ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=2s --command-timeout=60s "$@"
+  [ -z "${ctl_writes:-}" ] || run_evenly "$ctl_writes" 0 "$@"
+  exec "$@"
 )
 
 throwaway_exit() {

@@ -24,7 +24,7 @@ export async function sendDirectly(
   files: readonly string[],
   token: string,
 ): Promise<SentRanges | string> {
-  const { from, to, fromDir, fromPath, toDir } = transfer
+  const { from, to, fromDir, fromPath, toDir, bytesPerSecond } = transfer
   // The receiver runs in a login of the source, where nobody answers sudo.
   if (await to.sudoAsks().catch(() => false)) return `sudo on ${to.name} needs a password or a terminal`
   const login = await loginOn(transfer)
@@ -33,7 +33,15 @@ export async function sendDirectly(
   const whyNot = await authorize(transfer, pair.public, to.privilegedArgv(receiveArgv(toDir, token)))
   if (whyNot !== undefined) return whyNot
   const { port, user, keys } = login
-  const argv = sendArgv({ dir: fromDir, root: fromPath, address: to.address, port, user, token })
+  const argv = sendArgv({
+    dir: fromDir,
+    root: fromPath,
+    address: to.address,
+    port,
+    user,
+    token,
+    bytesPerSecond,
+  })
   const known = keys.map((key) => `${knownHostName(to.address, port)} ${key}`)
   const stdin = sendInput(pair.private, known, files, plan.ranges)
   const onOutput = (output: string): void => {

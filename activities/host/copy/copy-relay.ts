@@ -13,13 +13,18 @@ export async function relay(
   token: string,
   route: CopyRoute,
 ): Promise<SentRanges> {
-  const { from, fromPath, to, toDir, signal } = transfer
+  const { from, fromPath, to, toDir, signal, bytesPerSecond } = transfer
   let bytes = 0
   for (const range of plan.ranges) {
     const request = `put ${files.indexOf(range.path) + 1} ${range.block}`
     const writing = [...receiveArgv(toDir, token), request]
     try {
-      const { code, stderr } = await to.receiveFrom(from, readArgv(fromPath, range), writing, signal)
+      const { code, stderr } = await to.receiveFrom(
+        from,
+        readArgv(fromPath, range, bytesPerSecond),
+        writing,
+        signal,
+      )
       if (code !== 0)
         throw new ActionError(`${range.path} could not be written on ${to.name}: ${redactedEnd(stderr, 500)}`)
     } catch (error) {

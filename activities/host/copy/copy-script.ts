@@ -1,4 +1,4 @@
-import { blockBytes, incomingMark } from './copy-manifest.ts'
+import { incomingMark } from './copy-manifest.ts'
 import type { Operation, BlockRange } from './copy-plan.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
@@ -15,10 +15,6 @@ import { shellScript } from '../../common/shell-script.ts'
  * ranges. Beside it is sID.link, the socket of its connection to the destination, which later passes use again,
  * or sID.unreached with the reason why there is none.
  */
-
-/** The block size of `dd`, as in block-size.sh. */
-const pieceBytes = 64 * 1024
-const blockPieces = blockBytes / pieceBytes
 
 const receiver = shellScript('host/copy/receive.sh')
 
@@ -93,12 +89,16 @@ export const receiveArgv = (dir: string, token: string): readonly string[] => [
   token,
 ]
 
-export const readArgv = (root: string, { path, block, count }: BlockRange): readonly string[] => [
-  'dd',
-  `if=${root}/${path}`,
-  `bs=${pieceBytes}`,
-  `skip=${block * blockPieces}`,
-  `count=${count * blockPieces}`,
+const read = `${shellScript('host/copy/read-range-function.sh')}read_range "$@"`
+
+export const readArgv = (
+  root: string,
+  { path, block, count }: BlockRange,
+  bytesPerSecond: number,
+): readonly string[] => [
+  ...inShell('read', read),
+  `${root}/${path}`,
+  ...[block, count, bytesPerSecond].map(String),
 ]
 
 export interface SendRequest {
@@ -108,9 +108,18 @@ export interface SendRequest {
   readonly port: number
   readonly user: string
   readonly token: string
+  readonly bytesPerSecond: number
 }
 
-export const sendArgv = ({ dir, root, address, port, user, token }: SendRequest): readonly string[] => [
+export const sendArgv = ({
+  dir,
+  root,
+  address,
+  port,
+  user,
+  token,
+  bytesPerSecond,
+}: SendRequest): readonly string[] => [
   ...inShell('send', send),
   dir,
   root,
@@ -118,6 +127,7 @@ export const sendArgv = ({ dir, root, address, port, user, token }: SendRequest)
   `${port}`,
   user,
   token,
+  `${bytesPerSecond}`,
 ]
 
 /** Returns the stdin of `send`. File numbers are line numbers of the destination's `files`. */

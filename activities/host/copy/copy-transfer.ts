@@ -25,6 +25,8 @@ export interface Transfer {
   readonly toDir: string
   /** The end of the transfer's line in the destination's authorized_keys. */
   readonly tag: string
+  /** 0 for no limit. */
+  readonly bytesPerSecond: number
   readonly signal?: AbortSignal | undefined
   readonly report: (progress: CopyProgress) => void
 }

@@ -56,6 +56,8 @@ export interface CopyRequest {
   readonly keeps?: readonly string[]
   /** False if a finished copy need not survive a loss of power. Default true. */
   readonly flush?: boolean
+  /** Default: no limit. */
+  readonly bytesPerSecond?: number
   readonly signal?: AbortSignal
   readonly onProgress?: (progress: CopyProgress) => void
   /** `direct` from host to host, or `relay` through this process. Default: `direct` if possible. */
@@ -129,7 +131,7 @@ export async function copyAndCompare(
 }
 
 function newTransfer(request: CopyRequest): Transfer {
-  const { from, to, fromPath, toPath, key, signal, onProgress } = request
+  const { from, to, fromPath, toPath, key, signal, onProgress, bytesPerSecond = 0 } = request
   to.refuseTransfer?.(`the blocks of ${fromPath} on ${from.name} that differ from ${toPath}`)
   if (!(from instanceof SshHost) || !(to instanceof SshHost))
     throw new TypeError('Directories can only be copied between hosts made by createHosts.')
@@ -148,6 +150,7 @@ function newTransfer(request: CopyRequest): Transfer {
     toDir: `${to.workDir}/transfers/${id}`,
     tag: `quorate-copy-${id}`,
     report: (progress) => onProgress?.(progress),
+    bytesPerSecond,
     signal,
   }
 }

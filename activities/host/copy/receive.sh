@@ -9,7 +9,7 @@
 # Exit codes: 77 a newer pass has started; 78 the request is invalid.
 
 . ../ssh/stamp-function.sh
-. ./block-size.sh
+. ../files/even-functions.sh
 dir=$1 token=$2 request=$3
 umask 077
 LC_ALL=C
@@ -37,4 +37,4 @@ path=$(sed -n "$2p" "$dir/files")
 [ -n "$path" ] || { echo "no file $2" >&2; exit 78; }
 printf '%s %s\n' "$$" "$(stamp $$)" >"$dir/receiver.$$"
 mine
-exec dd of="$root/$path" bs="$piece_bytes" seek=$(($3 * block_pieces)) conv=notrunc
+write_evenly "$root/$path" "$3"

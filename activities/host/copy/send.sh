@@ -4,19 +4,20 @@
 # After a success the connection stays open for two minutes, so that the last pass need not log in while the member is
 # down. If it has died, ssh opens another. Source: `ControlMaster` in ssh_config(5).
 #
-# Arguments: DIR ROOT ADDRESS PORT USER TOKEN
+# Arguments: DIR ROOT ADDRESS PORT USER TOKEN RATE
 #   DIR                 the directory of the transfer on the source
 #   ROOT                the directory to copy
 #   ADDRESS PORT USER   the login on the destination
 #   TOKEN               the token of the pass
+#   RATE                the most bytes a second, or 0
 # Stdin: the sections `= key`, `= known_hosts` and `= ranges`. A range has two lines: `FILE BLOCK COUNT BYTES` and its path.
 # Output: after each range, the number of bytes sent so far.
 # Exit codes: 75 the source has no ssh or cannot reach the destination, and DIR.unreached has the reason;
 # 76 the destination did not accept a range.
 
 . ./hang-up-function.sh
-. ./block-size.sh
-dir=$1 root=$2 address=$3 port=$4 user=$5 token=$6
+. ./read-range-function.sh
+dir=$1 root=$2 address=$3 port=$4 user=$5 token=$6 rate=$7
 umask 077
 rm -rf "$dir"
 id=${dir##*/}
@@ -44,7 +45,7 @@ link() {
   unreached "cannot log in to $user@$address:$port from here"
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
-  dd if="$root/$path" bs="$piece_bytes" skip=$((block * block_pieces)) count=$((count * block_pieces)) 2>/dev/null | link "put $file $block" || exit 76
+  read_range "$root/$path" "$block" "$count" "$rate" 2>/dev/null | link "put $file $block" || exit 76
   sent=$((sent + bytes))
   echo "$sent"
 done <"$id/ranges"

@@ -6,3 +6,6 @@ export const digestFunction = shellScript('host/files/digest-function.sh')
 export function plainName(name: string): string {
   return name.replace(/[^A-Za-z0-9._-]/g, '_')
 }
+
+/** Defines `write_evenly` and `run_evenly`. */
+export const evenFunctions = shellScript('host/files/even-functions.sh')

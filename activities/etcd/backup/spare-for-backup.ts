@@ -1,0 +1,66 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { attempt } from '../../common/failure.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { minorOf } from '../client/versions.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { hasRoom } from '../../host/inspect/room.ts'
+import { serviceManager } from '../managers/manager.ts'
+import { readEtcdProgram } from '../upgrade/programs.ts'
+import { snapshotBytes } from './preconditions.ts'
+import { ownDirectory, writtenPlaces } from './store.ts'
+
+/** A backup does not wait longer for a spare, because a member's host can take it too. */
+const patienceMs = 3000
+
+/** Returns the first spare that can take the snapshot of a member, so that no disk of the quorum has to. */
+export async function findSpareFor(
+  context: ActionContext,
+  cluster: Cluster,
+  member: SnapshotSource,
+): Promise<string | undefined> {
+  const late = sleep(patienceMs, false, { ref: false })
+  const asked = cluster.spares
+    .slice(0, 5)
+    .map((host) => ({ host, able: Promise.race([canKeepOn(context, cluster, host, member), late]) }))
+  for (const { host, able } of asked) if (await able) return host
+  return undefined
+}
+
+interface SnapshotSource {
+  readonly version: string
+  readonly dbSizeBytes: number
+}
+
+/** A log has up to five segments of 64 MB and a spare one. Source: `--max-wals` in etcd's configuration options. */
+const logBytes = 6 * 64_000_000
+
+/**
+ * The programs of the host must be of the member's minor version, because others report other facts about a snapshot. The
+ * host must still have room to become a member.
+ */
+export async function canKeepOn(
+  context: ActionContext,
+  cluster: Cluster,
+  name: string,
+  { version, dbSizeBytes }: SnapshotSource,
+): Promise<boolean> {
+  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+  if (serviceManager(layout.service).needsProgramsBrought) return false
+  const named = writtenPlaces(cluster).filter((place) => (place.host ?? name) === name)
+  const directories = new Set([ownDirectory(host), ...named.map(({ directory }) => directory)])
+  const needs = [
+    ...[...directories].map((directory) => ({
+      directory,
+      bytes: snapshotBytes(dbSizeBytes),
+      what: 'a backup',
+    })),
+    { directory: layout.dataDir, asCopy: true as const, bytes: 2 * dbSizeBytes + logBytes, what: 'a member' },
+  ]
+  const seen = await attempt(() =>
+    Promise.all([readEtcdProgram(host, layout.binDir), hasRoom(host, needs, `${layout.binDir}/etcdctl`)]),
+  )
+  if ('why' in seen) return false
+  const [program, room] = seen.value
+  return room.is === 'yes' && program?.version !== undefined && minorOf(program.version) === minorOf(version)
+}

@@ -1,0 +1,40 @@
+import { canonicalText } from '../../../dsl/util/canonical.ts'
+import { recordOf } from '../../../dsl/util/json.ts'
+import { asJson, jsonIn } from '../../common/as-json.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { hostFiles } from '../backup/files.ts'
+
+/**
+ * Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. Several
+ * hosts of the inventory may be one machine.
+ */
+export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
+  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
+}
+
+interface Sending {
+  readonly to: readonly string[]
+}
+
+/** Notes on the first host what the last distribution of the run has made. */
+export async function noteSent(context: ActionContext, asked: Sending, output: object): Promise<void> {
+  const { host, path } = noteOf(context, asked)
+  const text = JSON.stringify({ asked: canonicalText(asJson(asked)), output })
+  await hostFiles(host, context.signal).put(path, Buffer.from(text))
+}
+
+/** Returns the noted output, if the note is for the same inputs. */
+export async function readSent(context: ActionContext, asked: Sending): Promise<unknown> {
+  const { host, path } = noteOf(context, asked)
+  const noted = recordOf(jsonIn((await readTextOnHost(host, path)) ?? ''))
+  return noted['asked'] === canonicalText(asJson(asked)) ? noted['output'] : undefined
+}
+
+/** The note is not in the directory, because that is copied to the other hosts. */
+function noteOf(context: ActionContext, { to: [first = ''] }: Sending) {
+  const host = context.host(first)
+  return { host, path: `${receivedIn(host, context)}.sent` }
+}
