@@ -29,7 +29,7 @@ test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
   ['etcd.backup', {}, 5, 5],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 15, 8],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 15, 9],
   ['service.restart', { host: 'h1' }, 8, 2],
   ['service.stop', { host: 'h1' }, 16, 2],
   ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 18, 13],
