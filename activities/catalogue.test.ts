@@ -18,7 +18,7 @@ test.each(actions)('%s describes itself and every field', (name, action) => {
 })
 
 test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (name, action) => {
-  // That one ends the quorum on purpose: docs/safety.md.
+  // service.stopTogether ends the quorum on purpose: docs/safety.md.
   const isGuarded = action.effect === 'disrupt' && name !== 'service.stopTogether'
   expect(action.prepare(action.example).disrupts !== undefined).toBe(isGuarded)
 })

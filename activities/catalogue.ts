@@ -80,6 +80,7 @@ import { stageSnapshot } from './etcd/restore/restore-stage.ts'
 import { snapshotDiscard, snapshotDistribute } from './etcd/restore/snapshot-distribute.ts'
 import { snapshotFits } from './etcd/restore/snapshot-fits.ts'
 import { snapshotVerify } from './etcd/restore/snapshot-verify.ts'
+import { recoverRecheck } from './etcd/restore/recheck.ts'
 import { recoverSurvey } from './etcd/restore/survey.ts'
 import { survivorForce, survivorTry } from './etcd/restore/survivor.ts'
 import {
@@ -147,6 +148,7 @@ const all: readonly Action[] = [
   snapshotDiscard,
   quorumCheck,
   recoverSurvey,
+  recoverRecheck,
   recoverPlan,
   survivorTry,
   survivorForce,

@@ -100,6 +100,12 @@ steps:
             every: 500ms
             else: >-
               The members started, but the cluster still has no quorum. Abort, and run etcd-recover with way=survivor.
+      - if: vars.way == "snapshot" && !vars.asksLater
+        call: etcd.still-lost
+        with:
+          hosts: ${{ steps.survey.hosts.map(h, h.reachable && (h.member != "" || h.data == "there"), h.host) }}
+          clusterId: ${{ steps.survey.clusterId }}
+          knownIndex: ${{ steps.survey.knownIndex }}
       - id: fromSurvivor
         if: vars.way == "survivor"
         call: etcd-restore-survivor

@@ -53,8 +53,8 @@ tests:
         - service.stop: { host: host-1 }
         - service.disable: { host: host-1 }
         - dir.setAside: { host: host-1 }
-        - etcd.restore: { member: etcd-3, host: host-4, path: /tmp/s4, bumpBy: 1000000000, owner: 'etcd:etcd' }
         - etcd.config.write: { host: host-4, from: host-1, token: fresh, settings: { force-new-cluster: '' } }
+        - etcd.restore: { member: etcd-3, host: host-4, path: /tmp/s4, bumpBy: 1000000000, owner: 'etcd:etcd' }
         - service.enable: { host: host-4 }
         - service.startTogether: { hosts: [host-1, host-2, host-4] }
         - inventory.remove: { member: etcd-3, keepHost: false, formerId: c1a5 }
@@ -81,9 +81,24 @@ tests:
       waits:
         - at: consent
           message: '/NOTHING NEEDS TO BE LOST.*20 revisions, up to 120. b0 is broken.*etcd-3 on host-4.*off: host-3/'
-      changes: [snapshot.distribute, etcd.restore.stage, etcd.restore.stage, snapshot.discard]
+      includes: [etcd.restore.stage, snapshot.discard: { hosts: [host-1, host-2, host-4] }]
+      never: [service.stop]
 
-  - name: so does a cancel
+  - name: a yes does not count if the cluster has served meanwhile
+    inputs: { approved: false }
+    given: { recover.recheck: { problems: [The log on host-1 has 50 later entries.] } }
+    decide: [approve]
+    expect:
+      end: rolledBack
+      message: '/has had a quorum since.*50 later entries/'
+      includes: [recover.recheck: { hosts: [host-1, host-2], knownIndex: 150 }]
+      never: [service.stop, service.disable]
+
+  - name: data that has appeared meanwhile is set aside too
+    given: { recover.recheck: { withData: [host-1, host-2] } }
+    expect: { includes: [dir.setAside: { host: host-2 }] }
+
+  - name: a cancel removes what was prepared
     inputs: { approved: false }
     decide: [cancel]
     expect: { end: cancelled, changes: [snapshot.distribute, etcd.restore.stage, etcd.restore.stage, snapshot.discard] }
@@ -168,8 +183,8 @@ tests:
         - service.startTogether
         - service.stop: { host: host-4 }
         - service.disable: { host: host-1 }
-        - etcd.config.restore: { host: host-1 }
         - dir.deactivate: { host: host-1 }
+        - etcd.config.restore: { host: host-1 }
         - dir.restore: { host: host-1 }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }

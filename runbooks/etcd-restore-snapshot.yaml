@@ -163,6 +163,12 @@ steps:
         ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
 
   - phase: Replace the old members
+  - id: still
+    call: etcd.still-lost
+    with:
+      hosts: ${{ steps.survey.hosts.map(h, h.reachable && (h.member != "" || h.data == "there"), h.host) }}
+      clusterId: ${{ steps.survey.clusterId }}
+      knownIndex: ${{ steps.survey.knownIndex }}
   - id: programs
     forEach: steps.plan.seats.filter(s, s.host in steps.plan.newPrograms)
     as: seat
@@ -183,7 +189,7 @@ steps:
           acknowledged: ${{ inputs.acknowledgeUnreachable }}
       - parallel:
           - id: data
-            if: old.data == "there"
+            if: old.data == "there" || old.host in steps.still.withData # A reboot may have started an empty member.
             uses: dir.setAside
             undo: dir.restore
           - id: configuration

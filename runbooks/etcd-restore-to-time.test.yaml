@@ -38,6 +38,7 @@ tests:
         - service.startTogether
         - snapshot.discard
         - snapshot.discard
+        - snapshot.discard
 
   - name: a no stops nothing
     decide: [reject]

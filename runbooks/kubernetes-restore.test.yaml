@@ -98,7 +98,7 @@ tests:
     expect:
       end: rolledBack
       message: 'rejected by ada: host-2 comes back at nine'
-      changes: [snapshot.distribute, etcd.restore.stage, snapshot.discard]
+      changes: [snapshot.distribute, etcd.restore.stage, snapshot.discard, snapshot.discard]
 
   - name: is for a cluster that has lost its quorum
     given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }

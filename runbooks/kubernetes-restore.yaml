@@ -179,6 +179,12 @@ steps:
 
             Hosts that you confirm are off:
             ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
+      - if: '!inputs.approved'
+        call: etcd.still-lost
+        with:
+          hosts: ${{ steps.survey.hosts.map(h, h.reachable && (h.member != "" || h.data == "there"), h.host) }}
+          clusterId: ${{ steps.survey.clusterId }}
+          knownIndex: ${{ steps.survey.knownIndex }}
 
   - phase: Stop the control plane, restore etcd, and start it again
   - steps:

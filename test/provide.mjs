@@ -75,11 +75,11 @@ async function provideHosts(say) {
     return
   }
   const { rootFileSystem } = await import('../dist/lab/hosts/root-file-system.js')
-  await Promise.all([rootFileSystem([], say), provideKubernetes(say)])
+  await rootFileSystem([], say)
 }
 
-/** Provides kubelet, kubeadm and kube-apiserver. Without `CI=true` it does not build them, which takes half an hour. */
-async function provideKubernetes(say) {
+/** Provides kubelet, kubeadm and kube-apiserver, which only the campaign needs. Without `CI=true` it does not build them, which takes half an hour. */
+export async function provideKubernetes(say) {
   const { findKubernetes } = await import('../dist/lab/programs/kubernetes-programs.js')
   try {
     await findKubernetes({ onProgress: say, build: ci })

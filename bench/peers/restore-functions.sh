@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What the scripts of a restore share. They set `from` and `snapshot`.
+# Functions for the restore scripts, which set `from` and `snapshot`.
 # shellcheck disable=SC2034,SC2154
 source "$(dirname "$0")/cluster.sh"
 token=restored

@@ -17,7 +17,7 @@ export interface Alert {
   readonly unattended?: readonly string[]
 }
 
-/** What alerts ask for. Alerts with the same target share one incident. */
+/** The cluster and the runbook that an alert names. Alerts with the same target share one incident. */
 export interface AlertTarget {
   readonly cluster: string
   /** The runbook of their rule. Without one, the diagnosis chooses. */

@@ -3,7 +3,7 @@ import { bytesText } from '../util/duration.ts'
 import { mapValues, recordOf } from '../util/json.ts'
 import { type Alert, alertNames, type AlertTarget, isOfEtcd } from './alert.ts'
 
-/** What one look at a cluster has shown. */
+/** The result of one examination of a cluster. */
 export interface Diagnosis {
   /** All members answered and are healthy, and nothing is urgent. */
   readonly healthy: boolean

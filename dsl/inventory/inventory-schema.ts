@@ -207,6 +207,8 @@ const after = z
   })
   .describe('Other systems that must know the members of the cluster.')
 
+const bandwidthRule = { error: 'Write the bytes of one second with their unit, at least 1MB: 50MB.' }
+
 export const inventorySchema = z.strictObject({
   inventory: z.literal(1).describe('The version of the format.'),
   defaults: z
@@ -264,10 +266,8 @@ export const inventorySchema = z.strictObject({
         binaries: file('Directory with one subdirectory of programs for each version of etcd').optional(),
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         bandwidth: z
-          .string()
-          .refine((text) => (parseBytes(text) ?? 0) >= 1_000_000, {
-            error: 'Write the bytes of one second with their unit, at least 1MB: 50MB.',
-          })
+          .string(bandwidthRule)
+          .refine((text) => (parseBytes(text) ?? 0) >= 1_000_000, bandwidthRule)
           .describe(
             'The most that a copy or a backup of its data sends in a second: "50MB". Default: no limit.',
           )

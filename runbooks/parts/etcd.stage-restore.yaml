@@ -74,6 +74,10 @@ steps:
           revision: ${{ steps.snapshot.revision }}
           bumpBy: ${{ vars.bumpBy }}
         onFailure: continue # etcd.restore does it again.
+        undo:
+          - uses: snapshot.discard
+            with:
+              hosts: ${{ [inputs.at[member]] }}
 outputs:
   sent: ${{ steps.sent }}
   snapshot: ${{ steps.snapshot }}

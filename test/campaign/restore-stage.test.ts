@@ -1,4 +1,4 @@
-import { existsSync, rmSync, statSync } from 'node:fs'
+import { existsSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { madeByFile } from '../../activities/host/inspect/made-by-run.ts'
@@ -59,4 +59,12 @@ test('data from other inputs is not used, and snapshot.discard removes it', asyn
   const { path, bumpedBy } = await at.act('etcd.restore', inputs('h3', 200), lost)
   await at.act('snapshot.discard', { hosts })
   expect([bumpedBy, existsSync(path), existsSync(staged)]).toEqual([200, true, false])
+})
+
+test('a database that was cut short meanwhile is restored again', async () => {
+  rmSync(at.lab.host('h3').layout.dataDir, { recursive: true })
+  const file = join(await stage('h3'), 'member/snap/db')
+  truncateSync(file, 4096)
+  const { path } = await at.act('etcd.restore', inputs('h3'), lost)
+  expect(statSync(join(path, 'member/snap/db')).size).toBeGreaterThan(4096)
 })

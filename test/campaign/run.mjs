@@ -9,6 +9,7 @@ import { keepFilesInMemory } from '../memory.mjs'
 import {
   provide,
   provideForDeploying,
+  provideKubernetes,
   provideObjectStore,
   providePrometheus,
   provideRedis,
@@ -47,6 +48,7 @@ async function main(options) {
   keepFilesInMemory(say)
   await makeReady(root, say)
   const browser = await provide(['3.6', '3.5', '3.7', '3.4'], say)
+  await provideKubernetes(say)
   await provideRedis(say)
   await provideObjectStore('garage', say)
   await provideForDeploying(say)

@@ -93,22 +93,26 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     expect(outputs).toMatchObject({ notCompared: [], wholeUntil: expect.stringMatching(/^2/) })
   })
 
-  test('it goes back to a time although it is healthy', async () => {
-    const before = await values()
-    const time = await untilWhole()
-    await client.delete().prefix('config/')
-    await client.put('config/wrong').value('x')
-    const planned = await quorateProcess(
-      ['plan', 'etcd-restore-to-time', '-c', 'demo', '--input', `time=${time}`],
-      world.environment,
-    )
-    expect(planned).toMatchObject({ code: 0 })
-    const restoring = await run('etcd-restore-to-time', { time, stable: '500ms' })
-    expect(await approve(restoring)).toMatch(/whole up to.*2 revisions so far.*1 keys were created/s)
-    expect((await restoring.result()).outputs['backupOfThePresent']).toMatch(/^@offsite:/)
-    await until('the former keys', async () => (await values().catch(() => undefined)) !== undefined)
-    expect(await values()).toEqual(before)
-  }, 240_000)
+  campaignTest(
+    'it goes back to a time although it is healthy',
+    async () => {
+      const before = await values()
+      const time = await untilWhole()
+      await client.delete().prefix('config/')
+      await client.put('config/wrong').value('x')
+      const planned = await quorateProcess(
+        ['plan', 'etcd-restore-to-time', '-c', 'demo', '--input', `time=${time}`],
+        world.environment,
+      )
+      expect(planned).toMatchObject({ code: 0 })
+      const restoring = await run('etcd-restore-to-time', { time, stable: '500ms' })
+      expect(await approve(restoring)).toMatch(/whole up to.*2 revisions so far.*1 keys were created/s)
+      expect((await restoring.result()).outputs['backupOfThePresent']).toMatch(/^@offsite:/)
+      await until('the former keys', async () => (await values().catch(() => undefined)) !== undefined)
+      expect(await values()).toEqual(before)
+    },
+    240_000,
+  )
 
   test('after the death of the worker and then of all hosts, only the writes after the stated time are lost', async () => {
     await untilWhole()

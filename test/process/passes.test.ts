@@ -1,13 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun, type Counting } from '../support/counted-run.ts'
+import { eventually } from '../support/etcd-processes.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { putBallast } from '../support/world.ts'
 
-// What each procedure costs with a large database: the hashes that members compute, the snapshots that they send, and how
+// Counts the work of each procedure: the hashes that members compute, the snapshots that they send, and how
 // often programs on the hosts read the data, also from a pipe. test/campaign/hosts/upgrade counts for an upgrade.
 
 jest.setTimeout(180_000)
@@ -21,7 +22,7 @@ beforeAll(async () => {
 })
 afterAll(() => at?.close())
 
-/** A process counts what its ended children have read. A member is nobody's child. Source: proc_pid_io(5). */
+/** The count of a process includes its ended children. Members are detached, so they are not counted. Source: proc_pid_io(5). */
 function readBelow(pid: string): number {
   try {
     const own = Number(/^rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
@@ -60,7 +61,7 @@ campaignTest('a restart compares the members before it, and after each of them',
   expect(restart).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3, snapshots: 0, reads: 0 })
 })
 
-test('a backup compares the members, and hashes one of them at its revision', async () => {
+campaignTest('a backup compares the members, and hashes one of them at its revision', async () => {
   const backup = await cost('etcd-backup', {})
   expect(backup).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
   expect(backup.reads).toBeLessThanOrEqual(3)
@@ -74,8 +75,10 @@ test('a move makes its copy and its backup of one snapshot, on the new host', as
   expect(move.reads).toBeLessThanOrEqual(21)
 })
 
+const members = ['h1', 'h2', 'h4']
+
 test('a recovery leaves nothing after a no', async () => {
-  for (const host of ['h1', 'h2', 'h4']) await at.lab.kill(host)
+  for (const host of members) await at.lab.kill(host)
   const prepared = () =>
     at.lab.hosts.flatMap(({ layout }) => filesIn(layout.root, /(\.early\.etcd|restore\/counted[^/]*)$/))
   let whileAsked: readonly string[] = []
@@ -86,11 +89,26 @@ test('a recovery leaves nothing after a no', async () => {
   expect(await cost('etcd-recover', { way: 'snapshot' }, { answer })).toMatchObject({
     end: { kind: 'rolledBack' },
   })
-  expect(whileAsked.filter((path) => path.includes(".early"))).toHaveLength(3)
+  expect(whileAsked.filter((path) => path.includes('.early'))).toHaveLength(3)
   expect(prepared()).toEqual([])
 })
 
+campaignTest('and after a yes, if the cluster has served meanwhile', async () => {
+  const answer = async () => {
+    for (const host of members) await at.lab.startHost(host)
+    await eventually(async () => expect((await at.act('etcd.inspect'))['healthy']).toBe(true))
+    for (const host of members) await at.lab.kill(host)
+    return 'approve' as const
+  }
+  expect((await cost('etcd-recover', { way: 'snapshot' }, { answer })).end).toMatchObject({
+    kind: 'rolledBack',
+    failure: { message: expect.stringMatching(/has had a quorum since.*later entries/) },
+    tally: { done: [] },
+  })
+})
+
 test('after a yes, it reads the data no more until the members start', async () => {
+  for (const host of members) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
   const read = { atYes: NaN, atStart: NaN }
   const recovery = await cost(
     'etcd-recover',
@@ -107,7 +125,7 @@ test('after a yes, it reads the data no more until the members start', async () 
   )
   expect(read.atStart - read.atYes).toBeLessThan(0.9)
   expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
-  expect(recovery.reads).toBeLessThanOrEqual(40)
+  expect(recovery.reads).toBeLessThanOrEqual(45)
 })
 
 test('a second distribution in a run finds the copies of the first', async () => {

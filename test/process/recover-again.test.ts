@@ -23,7 +23,7 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
     return (await (await run('etcd-backup')).result()).outputs
   }
 
-  test.each(sampled([1, 2, 3], 2))(
+  test.each(sampled([1, 2, 3]))(
     'the cluster comes back after loss %i of all data',
     async () => {
       const sound = await backup()

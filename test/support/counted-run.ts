@@ -12,7 +12,7 @@ import { interpret } from '../../workflows/interpreter/interpreter.ts'
 
 export interface Counting {
   /** Answers a question. Default: with yes. */
-  readonly answer?: () => DecisionKind
+  readonly answer?: () => DecisionKind | Promise<DecisionKind>
   /** Called before each action. */
   readonly onCall?: (action: string) => void
 }
@@ -64,7 +64,7 @@ export async function countedRun(
     },
     async decide({ approval, failure }) {
       if (!approval) throw new Error(failure.message)
-      return { kind: answer(), by: 'test', reason: '' }
+      return { kind: await answer(), by: 'test', reason: '' }
     },
     tell: () => Promise.resolve({ told: [], failed: [] }),
     sleep: () => Promise.resolve(),

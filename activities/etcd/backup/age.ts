@@ -81,7 +81,7 @@ export async function decryption(
   )
 }
 
-/** Says why the inventory's identity cannot open what is encrypted to these recipients. Nothing is read but the identity. */
+/** Returns the reason why the inventory's identity does not match these recipients. Reads only the identity. */
 export async function whyUndecryptable(
   cluster: Pick<Cluster, 'name' | 'backup'>,
   recipients: readonly string[],

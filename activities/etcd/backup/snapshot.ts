@@ -91,7 +91,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   return { ...facts, path: lineOf(lines, 'file'), ...(await readKeysAt(context, taking, facts.revision)) }
 }
 
-/** Asks the member what a restore of its snapshot must bring back. */
+/** Reads the number and the hash of the keys at a revision from the member. A drill compares its restore with them. */
 async function readKeysAt(
   { cluster: etcd, signal }: ActionContext,
   { cluster, from, dbSizeBytes }: SnapshotRequest,

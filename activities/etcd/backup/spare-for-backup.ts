@@ -6,7 +6,7 @@ import { minorOf } from '../client/versions.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { serviceManager } from '../managers/manager.ts'
-import { readEtcdProgram } from '../upgrade/programs.ts'
+import { readHostFacts } from '../host/facts.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory, writtenPlaces } from './store.ts'
 
@@ -58,9 +58,9 @@ export async function canKeepOn(
     { directory: layout.dataDir, asCopy: true as const, bytes: 2 * dbSizeBytes + logBytes, what: 'a member' },
   ]
   const seen = await attempt(() =>
-    Promise.all([readEtcdProgram(host, layout.binDir), hasRoom(host, needs, `${layout.binDir}/etcdctl`)]),
+    Promise.all([readHostFacts(host, layout), hasRoom(host, needs, `${layout.binDir}/etcdctl`)]),
   )
   if ('why' in seen) return false
-  const [program, room] = seen.value
-  return room.is === 'yes' && program?.version !== undefined && minorOf(program.version) === minorOf(version)
+  const [{ etcdctl, etcdutl = etcdctl }, room] = seen.value
+  return room.is === 'yes' && etcdutl !== undefined && minorOf(etcdutl) === minorOf(version)
 }

@@ -1,8 +1,9 @@
+import { Readable } from 'node:stream'
 import { expect, test } from '@jest/globals'
 import { collect } from '../../common/in-order.ts'
 import type { PlaceContext, StoredFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
-import { changesUpTo } from './chain.ts'
+import { changesUpTo, listPieces, unbroken } from './chain.ts'
 import { encodePiece } from './piece.ts'
 import { pruneChains } from './prune-chains.ts'
 
@@ -129,4 +130,13 @@ test.each([
   const context = { bucket: () => files } as unknown as PlaceContext
   await pruneChains(context, { name: 'demo' }, { host: '@s3', directory: '' }, { snapshots, sinceMs })
   expect([...stored.keys()].map((name) => Number.parseInt(name, 10))).toEqual(left)
+})
+
+test('a list does not end at an empty piece whose name sorts before that of its changes', async () => {
+  const names = ['10-11-90000', '10-9-1000', '11-11-99000'].map(
+    (start) => `${'0'.repeat(14)}${start}-0-${'a'.repeat(16)}.json.gz`,
+  )
+  const files = { list: () => Readable.from(names) } as unknown as StoredFiles
+  const pieces = await listPieces(files, 'chain', 8, ({ wholeMs }) => wholeMs > 60_000)
+  expect(unbroken(pieces, 8).hole).toBeUndefined()
 })

@@ -64,12 +64,15 @@ export async function listPieces(
   isEnough: (piece: ChangePiece) => boolean = () => false,
 ): Promise<readonly ChangePiece[]> {
   const pieces: ChangePiece[] = []
+  let changedUpTo = revision
   for await (const name of files.list(directory, paddedRevision(revision))) {
     const piece = pieceNamed(name)
     if (piece === undefined) continue
     if (pieces.push(piece) > mostPieces)
       throw new ActionError(`${files.label(directory)} has more than ${mostPieces} pieces.`)
-    if (isEnough(piece)) break
+    if (piece.first <= piece.last) changedUpTo = piece.last
+    // The name of an empty piece can sort before that of the changes that it follows: `10-11` before `10-9`.
+    if (changedUpTo >= piece.last && isEnough(piece)) break
   }
   return pieces.toSorted((a, b) => a.first - b.first || a.last - b.last || a.wholeMs - b.wholeMs)
 }

@@ -57,7 +57,7 @@ class Follower {
   readonly #keyspace: Keyspace
   readonly #signal: AbortSignal
   readonly #inTurn = turns()
-  /** What has been received. Its mark is set when it is stored. */
+  /** The end of the received changes. Its mark is set when they are stored. */
   #end: ChainEnd
   #storedMs = 0
   #hasFailed = false

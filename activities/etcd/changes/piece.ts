@@ -32,7 +32,7 @@ const content = z.object({
 
 export type PieceContent = Omit<z.output<typeof content>, 'quorate'>
 
-/** What the name of a piece says. One without changes has `first` behind `last`, and only tells a later time. */
+/** The facts in the file name of a piece. An empty piece has `first` greater than `last`, and only advances the time. */
 export interface ChangePiece {
   readonly name: string
   readonly first: number

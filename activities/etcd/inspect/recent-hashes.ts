@@ -17,7 +17,7 @@ interface Comparison {
 /** The last comparison of each cluster, if it found no wrong data. */
 const cache = new Map<string, Comparison>()
 
-/** Whose earlier comparison may stand for a new one: nobody's, that of this step, such as a gate, or any of this run. */
+/** The earlier comparisons that may be reused: none, those of this step (a gate), or all of this run. */
 export type Reuse = 'none' | 'step' | 'run'
 
 /**

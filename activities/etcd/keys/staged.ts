@@ -20,7 +20,7 @@ const staged = z.object({
     z.object({
       key: base64,
       value: base64,
-      /** What the key had when the person was asked. Missing if it did not exist. */
+      /** The state of the key at the time of the question. Missing if it did not exist. */
       present: z.object({ value: base64, revision: z.int() }).optional(),
     }),
   ),

@@ -69,7 +69,7 @@ async function manifestOf(context: PlaceContext, cluster: string, host: string, 
   return manifest && { host, path, manifest, present: true }
 }
 
-/** Says what nobody can know about a snapshot, as sentences. */
+/** Returns a warning each for a missing manifest and a missing hash. */
 export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 'isBare'>): string[] => [
   ...(backup
     ? []

@@ -19,7 +19,7 @@ interface Sending {
   readonly to: readonly string[]
 }
 
-/** Notes on the first host what the last distribution of the run has made. */
+/** Stores the input and the output of the run's last distribution on its first host. */
 export async function noteSent(context: ActionContext, asked: Sending, output: object): Promise<void> {
   const { host, path } = noteOf(context, asked)
   const text = JSON.stringify({ asked: canonicalText(asJson(asked)), output })

@@ -70,7 +70,7 @@ export const snapshotVerify = defineAction({
   },
 })
 
-/** What was read of each host's last whole snapshot. */
+/** The output of the last successful verification on each host. */
 const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()
 
 /** A file whose SHA-256 is known is read once in a run. Its restore checks it again. */

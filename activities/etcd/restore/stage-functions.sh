@@ -22,7 +22,8 @@
 #   is_made DIR LOG   succeeds if the directories have this snapshot, restored with these arguments
 #   flush             writes `staged` and `staged_log` to disk
 #
-# The mark is written when all other files are on disk. Its lines are the run, `status JSON`, `bumped NUMBER` and `made …`.
+# The mark is written when all other files are on disk. Its lines are the run, `status JSON`, `bumped NUMBER`,
+# `size BYTES` and `made …`.
 #
 # The file also sets `early` and `early_log`, the directories of restore-stage.sh. That script may go on during the
 # restore if its host was lost meanwhile, so the two do not share their directories.
@@ -45,7 +46,11 @@ umask 077
 made="made $member $peer $bump $cluster $token $snapshot"
 trap 'exit 1' HUP INT TERM
 
-is_made() { [ "$(tail -n 1 "$1/$mark" 2>/dev/null)" = "$made" ] && [ -d "${2:-$1}" ]; }
+is_made() {
+  [ "$(tail -n 1 "$1/$mark" 2>/dev/null)" = "$made" ] && [ -d "${2:-$1}" ] || return
+  # Released versions noted no size.
+  ! grep -q '^size ' "$1/$mark" || grep -qx "size $(bytes_of "$1/member/snap/db")" "$1/$mark"
+}
 
 stage() {
   trap 'rm -rf "$staged" ${log:+"$staged_log"}' EXIT
@@ -64,7 +69,7 @@ stage() {
   # This also checks the snapshot's own SHA-256.
   (run_evenly "$staged/member/snap/db" 0 env ETCDCTL_API=3 "$program" "$@") >&2 || fail "$program snapshot restore failed"
   flush
-  printf '%s\nstatus %s\nbumped %s\n%s\n' "$run" "$status" "$bumped" "$made" >"$staged/$mark" || exit 1
+  printf '%s\nstatus %s\nbumped %s\nsize %s\n%s\n' "$run" "$status" "$bumped" "$(bytes_of "$staged/member/snap/db")" "$made" >"$staged/$mark" || exit 1
 }
 
 flush() { find "$staged" ${log:+"$staged_log"} -exec sync {} + 2>/dev/null || sync; }

@@ -1,0 +1,61 @@
+import { z } from 'zod'
+import { attempt } from '../../common/failure.ts'
+import { clusterNamed, memberOn } from '../../common/look-up.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { ifAnswered } from '../client/errors.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { hasData, readDataDirectories } from '../host/data-directories.ts'
+import { readWalEnd } from '../host/wal-end.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  hosts: z.array(z.string()).describe('The hosts that recover.survey has reached'),
+  clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
+  knownIndex: z.int().min(0).describe('The last index of its logs, from recover.survey'),
+})
+
+export const recoverRecheck = defineAction({
+  name: 'recover.recheck',
+  title: 'see whether the cluster has served meanwhile',
+  doc: 'Looks for signs that a cluster has had a quorum since recover.survey, as it may while a question is open: a member with a leader, or a log with later committed entries. Reads no database. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster'],
+  input,
+  output: z.strictObject({
+    problems: z.array(z.string()).describe('The signs, one sentence each'),
+    withData: z.array(z.string()).describe('The hosts that have data now, of any cluster'),
+    unknown: z.array(z.string()).describe('Why a host or a log could not be read, one sentence each'),
+  }),
+  example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
+  complete: (given) => ({ problems: [], withData: [], unknown: [], ...given }),
+  run: async (asked, context) => {
+    const looks = await Promise.all(asked.hosts.map((host) => attempt(() => lookAt(context, asked, host))))
+    return {
+      problems: looks.flatMap((look) => ('value' in look ? (look.value.sign ?? []) : [])),
+      withData: looks.flatMap((look) => ('value' in look && look.value.hasData ? look.value.host : [])),
+      unknown: looks.flatMap((look) => ('why' in look ? look.why : [])),
+    }
+  },
+})
+
+async function lookAt(
+  context: ActionContext,
+  { cluster, clusterId, knownIndex }: z.output<typeof input>,
+  name: string,
+): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string | undefined }> {
+  const [{ signal }, host] = [context, context.host(name)]
+  const listed = clusterNamed(context.inventory, cluster)
+  const [status, directories] = await Promise.all([
+    ifAnswered(context.cluster(cluster).endpoint(name).status({ signal })),
+    readDataDirectories(host, layoutOn(listed, name)),
+  ])
+  const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
+  const later = (commit: number) =>
+    commit > knownIndex ? `The log on ${name} has ${commit - knownIndex} later entries.` : undefined
+  if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
+    return { ...seen, sign: `etcd on ${name} has a leader again.` }
+  if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
+  const { inPlace } = directories
+  if (inPlace?.identity?.clusterId !== clusterId) return seen
+  return { ...seen, sign: later((await readWalEnd(host, inPlace.log, signal)).commit) }
+}
