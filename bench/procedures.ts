@@ -41,7 +41,7 @@ interface Row {
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
 /** In other settings than the plain one, only these are compared, and only with bash. */
-const everywhere: readonly string[] = ['move', 'upgrade', 'restore']
+const everywhere: ReadonlySet<string> = new Set(['move', 'upgrade', 'restore'])
 
 const { names, places, rounds, json, profile, postgres, only } = readArguments()
 const [rows, results]: [Row[], Result[]] = [[], []]
@@ -51,7 +51,7 @@ else printTable()
 
 async function compareIn(setting: Setting): Promise<void> {
   const isPlain = setting === settings.plain
-  const here = names.filter((name) => isPlain || everywhere.includes(name))
+  const here = names.filter((name) => isPlain || everywhere.has(name))
   if (here.length === 0) return
   const runbooks = [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook]
   const world = await startWorld({ setting, runbooks, profile, postgres, say })

@@ -30,7 +30,7 @@ export async function storeHour(world: World, say: (line: string) => void): Prom
   const store = await startStore('seaweedfs', { parent: world.directory })
   world.closeWith(() => store.stop())
   const offsite = await store.place(Bucket)
-  const use = () => setBackup(world.lab.inventory, { places: { offsite } })
+  const use = () => setBackup(world.lab.inventory, { places: { offsite }, continuous: true })
   use()
   const startMs = Date.now()
   const { clusterId, revision, path } = await world.execute('etcd-backup', {})

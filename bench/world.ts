@@ -106,7 +106,7 @@ export async function startWorld(options: WorldOptions): Promise<World> {
       address: temporal.address,
       inventory: lab.inventory,
       mark: { lab: `bench-${process.pid}` },
-      environment: { ...process.env, QUORATE_RUNBOOKS: own, ...record },
+      environment: { ...process.env, QUORATE_RUNBOOKS: own, QUORATE_CONTINUOUS_BACKUP: 'off', ...record },
       say,
       signal: new AbortController().signal,
     })

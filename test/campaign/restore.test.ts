@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -17,7 +16,7 @@ import {
   until,
   type World,
 } from '../support/world.ts'
-import { approve, failureMessage } from '../hosts/decisions.ts'
+import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 
 const runOf = (world: World, runbook: string, inputs: object = {}): Promise<Started> =>
   startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
@@ -118,12 +117,12 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     60_000,
   )
 
-  test('a bare database, until the command in the refusal has made a snapshot of it', async () => {
+  test('a bare database, and a person says no to it', async () => {
     const snapshotPath = copied((path) => truncateSync(path, readFileSync(path).length - 32))
     const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
-    const [command = 'false'] = /\(cat .*\.snapshot'/.exec(await failureMessage(run)) ?? []
-    execFileSync('sh', ['-c', command])
-    expect(readFileSync(`${snapshotPath}.snapshot`).equals(readFileSync(snapshot.path))).toBe(true)
+    expect((await waitingOf(run)).approval?.message).toContain('It has NO HASH')
+    await run.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
+    expect(await failureMessage(run)).toMatch(/^Rolled back.*rejected by ada/)
   }, 60_000)
 
   test('sound, but the log of a member has a directory that the inventory does not name', async () => {

@@ -22,9 +22,11 @@ test.each([
 ])('"%s" is refused', (text, message) => expect(() => parseTarget(text)).toThrow(message))
 
 test('what a person has given wins over the configuration of SSH', async () => {
-  const given = { user: 'ops', port: 2222, identity: '/srv/key', knownHosts: '/srv/known' }
+  const ssh = { user: 'ops', port: 2222, identity: '/srv/key', knownHosts: '/srv/known' }
+  // The configuration of this machine may have settings that only `ssh` follows.
+  const given = { ...ssh, config: '/dev/null' }
   const { host, identities } = await findSshRoute({ address: '127.0.0.1' }, given)
-  expect(host).toMatchObject({ address: '127.0.0.1', ssh: { ...given, sudo: false } })
+  expect(host).toMatchObject({ address: '127.0.0.1', ssh: { ...ssh, sudo: false } })
   expect(identities).toEqual(['/srv/key'])
   expect(
     (await findSshRoute({ address: '127.0.0.1', user: 'root', port: 22 }, given)).host.ssh,

@@ -565,6 +565,7 @@ function transferOf(): Transfer {
     fromDir: join(lab.home('a'), 'quorate', 'transfers', 'hand'),
     toDir: join(lab.home('b'), 'quorate', `by-hand-${number}`),
     tag: 'quorate-copy-hand',
+    bytesPerSecond: 0,
     report: () => {},
   }
 }

@@ -56,9 +56,8 @@ describeOnHosts('a cluster changes its version', () => {
   test('an upgrade compares the members before it and after each of them, and hashes for its two backups', async () => {
     const { environment } = actingOn(world.lab.inventory)
     const inputs = { version: versionOf(world.lab, '3.6'), soak, ask: false }
-    const counted = await countedRun(environment, 'etcd-rolling-upgrade', inputs).finally(() =>
-      environment.close(),
-    )
+    const counted = await countedRun(environment, 'etcd-rolling-upgrade', inputs)
+    await environment.close()
     expect(counted).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2 })
   }, 240_000)
 })
