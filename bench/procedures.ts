@@ -1,5 +1,5 @@
 // Compares Quorate with bash, Ansible and Temporal alone on the same hosts: `npm run bench`. Needs Linux and root. A round
-// in all settings takes about 40 minutes on two cores.
+// in all settings takes about an hour on two cores.
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
@@ -12,7 +12,7 @@ import { lookRunbook } from './look.ts'
 import { type Figure, type Figures, withMemory } from './measure.ts'
 import { scaleRunbook } from './scale.ts'
 import { type Setting, settings } from './settings.ts'
-import { startWorld } from './world.ts'
+import { startWorld, type World } from './world.ts'
 
 interface Result {
   readonly procedure: string
@@ -80,7 +80,7 @@ async function compareIn(setting: Setting): Promise<void> {
         ),
         comparisons,
       }
-      results.push(...(await measure(procedure, world.workerPid)))
+      results.push(...(await measure(procedure, world)))
       rows.push(...rowsOf(procedure), ...(setting.times > 1 ? growthOf(title, procedure.title) : []))
     }
   } finally {
@@ -116,11 +116,12 @@ function readArguments() {
 }
 
 /** Measures all methods one after another in each round, so that a busy moment affects all of them. */
-async function measure({ title, methods }: Procedure, worker: number): Promise<readonly Result[]> {
+async function measure({ title, methods }: Procedure, world: World): Promise<readonly Result[]> {
   const measured: Result[] = []
   for (let round = 1; round <= rounds; round++)
     for (const [method, run] of Object.entries(methods)) {
-      const figures = await (method === 'Quorate' ? withMemory(worker, run) : run())
+      const figures = await (method === 'Quorate' ? withMemory(world.workerPid, run) : run())
+      await world.sayProfile()
       const load = loadavg()[0] ?? NaN
       measured.push({ procedure: title, method, figures, load })
       const texts = Object.entries(figures).map(([figure, value]) => `${figure} ${withUnit(figure, value)}`)

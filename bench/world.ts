@@ -44,6 +44,8 @@ export interface World {
   quorate(runbook: string, inputs: Readonly<Record<string, string>>): Promise<void>
   /** Runs a runbook from this process, and returns its outputs. `beforeYes` is called before each question is approved. */
   execute(runbook: string, inputs: NamedValues, beforeYes?: () => void): Promise<NamedValues>
+  /** Prints the profile of the last run, if one is wanted. Call it after the measurement, because it takes time. */
+  sayProfile(): Promise<void>
   closeWith(closer: () => Promise<unknown>): void
   close(): Promise<void>
 }
@@ -126,14 +128,12 @@ export async function startWorld(options: WorldOptions): Promise<World> {
       QUORATE_HOME: directory,
       QUORATE_RUNBOOKS: own,
     }
+    let lastUsed: string | undefined
     const profiled = async <Value>(work: () => Promise<Value>): Promise<Value> => {
       const before = used()
       const value = await work()
       const after = used()
-      if (profile)
-        say(
-          `${await lastTimeline(connection.client)}\nProcessor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`,
-        )
+      lastUsed = `Processor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`
       return value
     }
     const bash = async (script: string, args: readonly string[], proofs: boolean): Promise<void> => {
@@ -178,6 +178,10 @@ export async function startWorld(options: WorldOptions): Promise<World> {
           if (last?.outputs === undefined) throw new Error(`${id} failed: ${last?.failure}`)
           return last.outputs
         }),
+      async sayProfile() {
+        if (profile && lastUsed !== undefined) say(`${await lastTimeline(connection.client)}\n${lastUsed}`)
+        lastUsed = undefined
+      },
       closeWith: (closer) => void closers.push(closer),
       close,
     }

@@ -80,7 +80,7 @@ until_healthy() {
 same_data() {
   local revision hashes
   revision=$(etcdctl endpoint status -w json | jq 'map(.Status.header.revision) | min')
-  hashes=$(etcdctl endpoint hashkv --rev "$revision" -w json | jq 'map(.HashKV.hash) | unique | length')
+  hashes=$(etcdctl endpoint hashkv --command-timeout=10m --rev "$revision" -w json | jq 'map(.HashKV.hash) | unique | length')
   [ "$hashes" = 1 ] || fail 'The members hold different data.'
 }
 
@@ -145,7 +145,7 @@ proven_backup() {
     GOMAXPROCS=1 GOGC=400 etcdctl snapshot save $2 >/dev/null 2>&1
     $(check_snapshot "$2") &
     revision=\$(etcdutl snapshot status $2 | cut -d , -f 2)
-    etcdctl endpoint hashkv --rev \$revision >$2.txt
+    etcdctl endpoint hashkv --command-timeout=10m --rev \$revision >$2.txt
     etcdctl get '' --from-key --count-only -w fields --rev \$revision >>$2.txt
     wait \$!"
 }
