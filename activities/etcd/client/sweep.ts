@@ -34,11 +34,24 @@ export interface SweepOptions extends CallOptions {
  * through the quorum until its deadline. It is not waited for on a member without a leader, once the hosts of most members
  * have said that nothing listens there.
  */
-export function sweep(
+export async function sweep(
   cluster: Cluster,
   etcd: EtcdCluster,
   at: Seating = {},
-  { patient = false, ...options }: SweepOptions = {},
+  options: SweepOptions = {},
+): Promise<readonly SeatFacts[]> {
+  const seats = await sweepOnce(cluster, etcd, at, options)
+  // A new leader ends the reads that wait (etcd, server/etcdserver/v3_server.go, requestCurrentIndex). The statuses are
+  // then from before its election too.
+  const isOutdated = seats.some(({ failure }) => failure?.code === 'leaderChanged')
+  return isOutdated ? sweepOnce(cluster, etcd, at, options) : seats
+}
+
+function sweepOnce(
+  cluster: Cluster,
+  etcd: EtcdCluster,
+  at: Seating,
+  { patient = false, ...options }: SweepOptions,
 ): Promise<readonly SeatFacts[]> {
   const seats = Object.entries(seatsOf(cluster, at)).map(([member, host]) => {
     const endpoint = etcd.endpoint(host)

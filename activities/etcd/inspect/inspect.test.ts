@@ -78,6 +78,17 @@ test('a stopped member is reported with the remaining margin, and the others sti
   ])
 })
 
+test('an inspection that an election interrupts reports the cluster after it', async () => {
+  const { leader } = await look()
+  etcd.signal(leader, 'SIGSTOP')
+  etcd.signal(leader, 'SIGKILL')
+  const seen = await look({ timeoutMs: 20_000, hash: false })
+  await etcd.stop(leader)
+  etcd.start(leader)
+  expect(seen.leader).not.toBe(leader)
+  expect(seen.problems).toEqual([expect.stringMatching(`^${leader} does not answer`)])
+})
+
 test('a member that answers late does not make the others seem to lag', async () => {
   const { leader } = await look()
   const late = leader === 'b' ? 'c' : 'b'
