@@ -110,7 +110,7 @@ withBrowser('the Temporal UI as the only client', () => {
     await runWithId(world.connection, plan).handle.result()
     await openDetails(plan, /It could run now/)
     await shot(page, 'ui-plan.png')
-    expect(await details().locator('body').innerText()).toMatch(/^(?!.*\\).* http:\/\/127\.0\.0\.1/s)
+    expect(await details().locator('body').innerText()).toMatch(/^(?!.*\\).*"http:\/\/127\.0\.0\.1/s)
     const run = runWithId(world.connection, await start('Start this plan', signed))
     await run.result()
     expect(whoIsWhere(world).hosts['etcd-1']).toBe('h4')

@@ -50,8 +50,8 @@ export async function receiveDatabase(
   route: Route,
   signal: AbortSignal,
 ): Promise<(() => Promise<void>) | undefined> {
-  const { from, fromPath, to, toPath } = route
-  to.refuseTransfer?.(`the blocks of ${fromPath} on ${from.name} that differ from ${toPath}`)
+  const { from, to, toPath } = route
+  to.refuseTransfer?.(`a snapshot of the database, which the member on ${from.name} sends`)
   if (!(to instanceof SshHost))
     throw new TypeError('Databases can only be sent to hosts made by createHosts.')
   const snapshots = await raftSnapshots(route)
