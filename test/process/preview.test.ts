@@ -87,4 +87,30 @@ describe('a preview changes nothing', () => {
       why: expect.stringContaining('has not lost its quorum'),
     })
   })
+
+  test('each plan proves a lost quorum once for all of its steps', async () => {
+    const { system } = lab.environment
+    const guardQuorumLost = jest.fn(async () => [])
+    const environment = {
+      ...lab.environment,
+      system: { ...system, kind: { ...system.kind, guardQuorumLost } },
+    }
+    const stop = catalogue.get('service.stop')
+    if (!stop) throw new Error('There is no service.stop.')
+    for (const key of ['first', 'second'])
+      for (const host of ['h1', 'h2']) {
+        const run = { id: 'plan', key, runbook: 'test', hash: '', cluster: 'demo' }
+        const request = {
+          run,
+          step: host,
+          with: { cluster: 'demo', host },
+          undo: false,
+          quorum: 'lost' as const,
+        }
+        const asked = { action: stop.name, request }
+        const seen = await previewAction(stop, asked, environment, new AbortController().signal)
+        expect(seen.guard).toEqual({ passes: true })
+      }
+    expect(guardQuorumLost).toHaveBeenCalledTimes(2)
+  })
 })

@@ -10,6 +10,7 @@ import { withinTime } from '../../common/within-time.ts'
 import { classifyError } from './execute.ts'
 import { checkableNow, earlierChanges, isTouchedBy } from './preflight-order.ts'
 import { createReadingContext } from './reading-context.ts'
+import type { SharedReads } from './shared-reads.ts'
 
 export interface Preflight {
   readonly run: RunIdentity
@@ -18,6 +19,12 @@ export interface Preflight {
   readonly signal: AbortSignal
   /** Also check the changes that the run can do without. */
   readonly optionalToo: boolean
+}
+
+/** Many steps of a run have the same precondition, and many preconditions ask a host the same. */
+interface Checking extends Preflight {
+  readonly answers: Map<string, Promise<Answer>>
+  readonly reads: SharedReads
 }
 
 const checkMs = 120_000
@@ -29,14 +36,14 @@ export async function findUnmetPreconditions(
   changes: readonly UpcomingChange[],
   preflight: Preflight,
 ): Promise<readonly UnmetPrecondition[]> {
-  const answers = new Map<string, Promise<Answer>>()
+  const checking: Checking = { ...preflight, answers: new Map(), reads: new Map() }
   const unmet: (UnmetPrecondition | undefined)[] = []
   const waiting = [...changes.entries()].filter(([, { optional }]) => preflight.optionalToo || !optional)
   const earlier = earlierChanges(changes)
   const left = waiting.values()
   const work = async (): Promise<void> => {
     for (const [index, change] of left) {
-      const answer = await checkChange(change, earlier(index), answers, preflight)
+      const answer = await checkChange(change, earlier(index), checking)
       const { step, summary, optional } = change
       if (answer.is !== 'yes') unmet[index] = { step, summary, optional, why: answer.why }
     }
@@ -45,14 +52,12 @@ export async function findUnmetPreconditions(
   return unmet.filter((one) => one !== undefined)
 }
 
-/** `answers` holds the checks so far, because many steps of a run ask the same of the same host. */
 async function checkChange(
   change: UpcomingChange,
   earlier: readonly UpcomingChange[],
-  answers: Map<string, Promise<Answer>>,
-  preflight: Preflight,
+  checking: Checking,
 ): Promise<Answer> {
-  const { catalogue } = preflight
+  const { catalogue, answers } = checking
   const action = catalogue.get(change.action ?? '')
   if (action === undefined) return yes
   const ask = (spec: PreconditionSpec): Promise<Answer> => {
@@ -60,14 +65,14 @@ async function checkChange(
     const key = `${action.name} ${spec.name} ${change.quorum} ${canonicalText(input)}`
     const check = async (context: ActionContext) =>
       (await action.bindPrecondition?.(spec.name, change.with)?.check(context)) ?? yes
-    const answer = answers.get(key) ?? answerOf(action, change, preflight, check)
+    const answer = answers.get(key) ?? answerOf(action, change, checking, check)
     answers.set(key, answer)
     return answer
   }
   const answer = allOf(await Promise.all(checkableNow(change, earlier, catalogue).map(ask)))
   if (answer.is === 'yes' || change.unknown.length > 0 || isTouchedBy(earlier, change)) return answer
   // The action asks for its preconditions only if its effect is not there yet.
-  const isDone = await answerOf(action, change, preflight, async (context) =>
+  const isDone = await answerOf(action, change, checking, async (context) =>
     (await action.prepare(change.with).probe?.(context)) === undefined ? answer : yes,
   )
   return isDone.is === 'yes' ? yes : answer
@@ -77,14 +82,16 @@ async function checkChange(
 async function answerOf(
   { name }: Action,
   { step, quorum }: UpcomingChange,
-  { run, environment, signal }: Preflight,
+  { run, environment, signal, reads }: Checking,
   check: (context: ActionContext) => Promise<Answer>,
 ): Promise<Answer> {
   try {
     return await withinTime(
       { ms: checkMs, signal },
       async (within) =>
-        check(await createReadingContext(environment, { run, step, quorum, timeoutMs: checkMs }, within)),
+        check(
+          await createReadingContext(environment, { run, step, quorum, timeoutMs: checkMs, reads }, within),
+        ),
       () => new ActionError(`the check took more than ${checkMs / 1000} s.`),
     )
   } catch (error) {

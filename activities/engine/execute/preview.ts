@@ -136,10 +136,25 @@ async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>
   return { ...known, complete: true, ...(changes.length === 0 && { there: asJson(end.output) }) }
 }
 
-async function verdict({ action, prepared, context, environment }: Previewing): Promise<Preview['guard']> {
-  const isGuarded =
-    context.quorum === 'lost' ? harms(action) : (prepared.disrupts ?? prepared.copiesData) !== undefined
-  if (!isGuarded) return undefined
+/** The last verdict on the lost quorum of each cluster, with the key of its plan. */
+const lostQuorums = new Map<string, { readonly key: string; readonly guard: Preview['guard'] }>()
+
+/** The proof of a lost quorum waits for silent hosts, and is the same for every step. So a plan makes it once. */
+async function verdict(previewing: Previewing): Promise<Preview['guard']> {
+  const { action, prepared, context } = previewing
+  if (context.quorum !== 'lost')
+    return (prepared.disrupts ?? prepared.copiesData) ? askGuard(previewing) : undefined
+  if (!harms(action)) return undefined
+  const { key, cluster = prepared.disrupts?.cluster } = context.run
+  const place = `${context.inventory.file}\0${cluster}`
+  const last = lostQuorums.get(place)
+  if (last?.key === key) return last.guard
+  const guard = await askGuard(previewing)
+  if (guard?.passes) lostQuorums.set(place, { key, guard })
+  return guard
+}
+
+async function askGuard({ action, prepared, context, environment }: Previewing): Promise<Preview['guard']> {
   try {
     await runGuards(action, prepared, context, environment)
     return { passes: true }

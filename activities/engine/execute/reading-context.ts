@@ -12,9 +12,11 @@ import {
   previewProgram,
 } from '../action/preview-context.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { kindOf } from './kind-of.ts'
+import { type SharedReads, sharingReads } from './shared-reads.ts'
 
 export interface Reading {
   readonly run: RunIdentity
@@ -23,6 +25,7 @@ export interface Reading {
   readonly timeoutMs?: number
   /** Notes the changes that would have been made. */
   readonly record?: ChangeRecord
+  readonly reads?: SharedReads
 }
 
 /**
@@ -31,7 +34,7 @@ export interface Reading {
  */
 export async function createReadingContext(
   environment: Environment,
-  { run, step = '', quorum = 'kept', timeoutMs = 15_000, record = changeRecord() }: Reading,
+  { run, step = '', quorum = 'kept', timeoutMs = 15_000, record = changeRecord(), reads }: Reading,
   signal: AbortSignal,
 ): Promise<ActionContext> {
   // Every call to a host or a member adds a listener.
@@ -39,6 +42,7 @@ export async function createReadingContext(
   const inventory = await environment.inventory()
   const hostsAt = (name: string, at?: string) =>
     environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
+  const share = reads ? sharingReads(reads) : (host: RemoteHost) => host
   const context: ActionContext = {
     run,
     step,
@@ -52,7 +56,7 @@ export async function createReadingContext(
     http: (asked) => (asked.reads ? environment.http(asked, signal) : previewHttp(asked, record)),
     files: previewFiles(record, environment.shared),
     host: (name, at) =>
-      previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record),
+      share(previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record)),
     ...environment.system.previewClients(inventory, record),
     rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
