@@ -125,20 +125,22 @@ export async function* readChain(
   const { cluster, files, directory, after } = reading
   const { pieces, hole } = unbroken(reading.pieces, after)
   let decrypting: Promise<Transform> | undefined
-  const read = async (piece: ChangePiece) => {
-    if (piece.first > piece.last) return { piece, content: { revisions: [], leases: {} } }
+  const read = async ([at, piece]: readonly [number, ChangePiece]) => {
+    if (piece.first > piece.last) return { at, piece, content: { revisions: [], leases: {} } }
     const path = pathIn(directory, piece.name)
     const decrypt = piece.isEncrypted
       ? await (decrypting ??= decryption(cluster, files.label(path)))
       : undefined
     const content = await decodePiece(piece, await readWhole(files, path, mostPieceBytes), decrypt)
-    if (typeof content !== 'string') return { piece, content }
+    if (typeof content !== 'string') return { at, piece, content }
     throw new BrokenChain(`${files.label(path)} is damaged: ${content}.`)
   }
   const marks = new Map<number, string>()
   let reached = after
-  for await (const { piece, content } of inOrder(pieces, 6, read)) {
+  for await (const { at, piece, content } of inOrder(pieces.entries(), 6, read)) {
+    const nextFirst = pieces[at + 1]?.first ?? Infinity
     for (const { revision, events } of content.revisions) {
+      if (revision > reached && revision < nextFirst) continue
       const mark = markOf(events)
       if ((marks.get(revision) ?? mark) !== mark)
         throw new BrokenChain(

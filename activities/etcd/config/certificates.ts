@@ -208,7 +208,7 @@ async function keyFits(host: RemoteHost, certFile: string, keyFile: string): Pro
 
 const keyScript = String.raw`
 command -v openssl >/dev/null 2>&1 || exit 0
-cert=$(openssl x509 -in "$1" -noout -pubkey 2>/dev/null) && key=$(openssl pkey -in "$2" -pubout 2>/dev/null </dev/null) || exit 0
+cert=$(SSL_CERT_FILE=/dev/null openssl x509 -in "$1" -noout -pubkey 2>/dev/null) && key=$(openssl pkey -in "$2" -pubout 2>/dev/null </dev/null) || exit 0
 [ "$cert" = "$key" ] || exit 3
 `
 

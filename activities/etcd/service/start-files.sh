@@ -49,8 +49,9 @@ for path in "$data" "$log"; do
   echo "behind $(closed_above "$path")"
   break
 done
+# openssl 3 would first parse all of the system's authorities, which takes four fifths of its time.
 fits() {
-  [ -n "$2" ] && cert=$(openssl x509 -in "$2" -noout -pubkey 2>/dev/null) &&
+  [ -n "$2" ] && cert=$(SSL_CERT_FILE=/dev/null openssl x509 -in "$2" -noout -pubkey 2>/dev/null) &&
     key=$(openssl pkey -in "$1" -passin pass: -pubout 2>/dev/null </dev/null) || return 0
   [ "$cert" = "$key" ]
 }
