@@ -1,31 +1,17 @@
-import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { encryption } from './age.ts'
 import { loginReadable } from './etcdctl-access.ts'
-import {
-  backupSource,
-  backupStore,
-  canStore,
-  canTakeOn,
-  recipientsValid,
-  sourceHosts,
-} from './preconditions.ts'
-import { forgetLeftovers, takeSnapshot, type TakenSnapshot } from './snapshot.ts'
+import { backupSource, backupStore, recipientsValid } from './preconditions.ts'
+import { forgetLeftovers, type TakenSnapshot } from './snapshot.ts'
 import { findBandwidth } from './bandwidth.ts'
 import { noneReceived, receivedSnapshot } from './received.ts'
-import { findSpareFor } from './spare-for-backup.ts'
-import { directoriesOf, ownDirectory, writtenPlaces } from './store.ts'
+import { takeFromBest } from './take-from-best.ts'
 import { reportedFacts } from './view.ts'
 import { storeCopies, type Storing } from './store-copies.ts'
-import { yes } from '../../common/answer.ts'
-import { attempt, RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { hasJob } from '../../host/ssh/has-job.ts'
-import { JobFailed } from '../../host/ssh/job.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
-import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { wrongMembers } from '../inspect/judge-data.ts'
 
 export const backup = defineAction({
@@ -96,50 +82,15 @@ export const backup = defineAction({
   preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
   copiesData: ({ cluster }) => ({ cluster, by: 'backup' }),
   run: async (asked, context) => {
-    const { cluster: name, avoid } = asked
+    const { cluster: name, received } = asked
     const cluster = clusterNamed(context.inventory, name)
     const encrypt = encryption(cluster)
     // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
-    const isAstray = asked.orOnMember && (await canStore(asked, context)).is !== 'yes'
-    const { received } = asked
-    const hosts = [...sourceHosts(cluster, avoid), received.from]
-    const able = await sourcesOf(context, seen, { hosts, differing })
-    const sender = able.find(({ host }) => host === received.from)
     const bytesPerSecond = await findBandwidth(context, cluster)
-    const begunAt = sender ? received.begunAt : new Date().toISOString()
-    const takeOn = async (taker: string, source: MemberView) => {
-      const own = { host: taker, directory: ownDirectory(context.host(taker)) }
-      const named = isAstray ? [] : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [taker]))
-      const here = encrypt ? undefined : named.find(({ host }) => host === taker)
-      const snapshot = await takeSnapshot(context, {
-        ...(here ?? own),
-        cluster,
-        from: source.host,
-        dbSizeBytes: source.dbSizeBytes,
-        bytesPerSecond,
-        prefix: name,
-        tag: tagOf(context, taker === source.host ? undefined : source.name),
-        ...(source === sender && taker === received.host && { received: received.path }),
-      })
-      return { member: source, taker, places: named.length > 0 ? named : [own], taken: snapshot }
-    }
-    const takeElsewhere = async ([source]: readonly MemberView[]) => {
-      const spare = sender
-        ? received.host
-        : source && asked.onSpare && (await findSpareFor(context, cluster, source))
-      if (!source || !spare) return undefined
-      const took = await attempt(() => takeOn(spare, source))
-      return 'why' in took ? undefined : took.value
-    }
-    const sources = able.filter(({ host }) => sourceHosts(cluster, avoid).includes(host))
-    const { member, taker, places, taken } =
-      (await takeElsewhere(sender ? [sender] : sources)) ??
-      (await fromFirstAble(sources, seen, async (source) => {
-        const room = asked.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
-        return room.is === 'yes' ? takeOn(source.host, source) : room.why
-      }))
+    const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
+    const { member, taker, places, taken, begunAt } = await takeFromBest(context, taking)
     const facts: Storing['facts'] = {
       quorate: 'backup/1',
       cluster: name,
@@ -179,67 +130,6 @@ export const backup = defineAction({
     }
   },
 })
-
-/**
- * Returns the healthy voters with the right data: followers before the leader, then by lag and name. A host that already
- * has the job of an earlier try comes first.
- */
-async function sourcesOf(
-  context: ActionContext,
-  seen: Inspection,
-  { hosts, differing }: Readonly<Record<'hosts' | 'differing', readonly string[]>>,
-): Promise<readonly MemberView[]> {
-  const able = seen.members
-    .filter(
-      (member) =>
-        member.healthy &&
-        !member.isLearner &&
-        hosts.includes(member.host) &&
-        !differing.includes(member.name),
-    )
-    .toSorted(
-      (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),
-    )
-  const begun = await Promise.all(
-    able.map(({ host }) => attempt(() => hasJob(context.host(host), jobKey(context)))),
-  )
-  const ranks = begun.map((answer) => ('why' in answer ? 2 : answer.value ? 0 : 1))
-  return [0, 1, 2].flatMap((rank) => able.filter((_, at) => ranks[at] === rank))
-}
-
-/**
- * Takes the snapshot from the first member whose host has the program and the room. `take` may return why it cannot.
- * Throws `RefusedError` if no host can.
- */
-async function fromFirstAble<Taken extends object>(
-  sources: readonly MemberView[],
-  seen: Inspection,
-  take: (member: MemberView) => Promise<Taken | string>,
-): Promise<Taken> {
-  const reasons: string[] = []
-  for (const member of sources) {
-    try {
-      const taken = await take(member)
-      if (typeof taken !== 'string') return taken
-      reasons.push(taken)
-    } catch (error) {
-      if (!(error instanceof JobFailed) || error.code !== 80) throw error
-      reasons.push(`On ${member.host}, ${error.said.split('\n').at(-1)}.`)
-    }
-  }
-  const what =
-    sources.length === 0
-      ? 'There is no healthy member to take a backup from'
-      : 'No host of a healthy member can take the backup'
-  throw new RefusedError(`${what}. ${[...reasons, ...seen.problems].join(' ')}`, {
-    precondition: 'backup-source',
-  })
-}
-
-/** Returns a short tag that is the same for every try of this step. A spare has one for each member. */
-function tagOf(context: ActionContext, member: string | undefined): string {
-  return createHash('sha256').update(jobKey(context, member)).digest('hex').slice(0, 10)
-}
 
 /** Removes the unencrypted snapshot from the host that took it, once the backup is stored elsewhere. */
 async function forget(context: ActionContext, host: string, path: string): Promise<void> {
