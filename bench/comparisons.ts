@@ -42,7 +42,7 @@ interface Comparison {
 }
 
 /** See `World.alike`. Its number is that of the actions that the runbook runs one after another in the measured time. */
-const alike = 'bash with proofs and Temporal'
+export const alike = 'bash with proofs and Temporal'
 
 const bareLook = 'Temporal with SSH and a record'
 

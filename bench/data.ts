@@ -53,7 +53,9 @@ export function createData(lab: HostsLab, times: number, say: (line: string) => 
     if (!filled.has(minor)) await fillFirst(minor, version)
     writeFileSync(lab.inventory, inventory)
     await clean(version)
-    await onAll(members, `cp -a ${SAVED}/${version} ${DATA}\nsync -f ${DATA}\nsystemctl start etcd`)
+    await onAll(members, `cp -a ${SAVED}/${version} ${DATA}\nsync -f ${DATA}`)
+    // A start waits for the quorum, and systemd ends it after 90 s.
+    await onAll(members, 'systemctl start etcd')
     await lead(lab, 'h2')
   }
   return {

@@ -5,7 +5,7 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { messageOf } from '../dsl/util/text.ts'
 import { prepareAnsible } from './ansible.ts'
-import { LOOKS, type Procedure, procedures } from './comparisons.ts'
+import { alike, LOOKS, type Procedure, procedures } from './comparisons.ts'
 import { createData } from './data.ts'
 import { median } from './events.ts'
 import { lookRunbook } from './look.ts'
@@ -40,7 +40,7 @@ interface Row {
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
-/** In other settings than the plain one, only these are compared, and only with bash. */
+/** In other settings than the plain one, only these are compared, and only with both kinds of bash. */
 const everywhere: ReadonlySet<string> = new Set(['move', 'upgrade', 'restore'])
 
 const { names, places, rounds, json, profile, postgres, only } = readArguments()
@@ -51,7 +51,10 @@ else printTable()
 
 async function compareIn(setting: Setting): Promise<void> {
   const isPlain = setting === settings.plain
-  const here = names.filter((name) => isPlain || everywhere.has(name))
+  // Only the upgrade needs a cluster of 3.5, and filling a large one takes minutes.
+  const here = names
+    .filter((name) => isPlain || everywhere.has(name))
+    .toSorted((a, b) => Number(a === 'upgrade') - Number(b === 'upgrade'))
   if (here.length === 0) return
   const runbooks = [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook]
   const world = await startWorld({ setting, runbooks, profile, postgres, say })
@@ -65,7 +68,7 @@ async function compareIn(setting: Setting): Promise<void> {
     // The connections of Quorate are open before the first measurement, as those of bash and Ansible are.
     await data.reset('3.6')
     await world.quorate('etcd-inspect', {})
-    const wanted = only ?? (isPlain ? undefined : ['bash', 'Quorate'])
+    const wanted = only ?? (isPlain ? undefined : ['bash', alike, 'Quorate'])
     for (const name of here) {
       const { title, methods, comparisons } = procedures[name]({
         world,

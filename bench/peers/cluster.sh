@@ -16,6 +16,9 @@ fail() {
 # With PROOFS set, the procedures also make the slow checks of Quorate that an operator would leave out.
 proofs() { [ -n "${PROOFS:-}" ]; }
 
+# With proofs, files are also written as Quorate writes them, because the clients would wait too long otherwise.
+even=$(cat "$(dirname "${BASH_SOURCE[0]}")/../../activities/host/files/even-functions.sh")
+
 # on HOST SCRIPT: runs a script on a host as root.
 on() { ssh -F "$SSH_CONFIG" "$1" "sudo sh -c $(printf %q "$2")"; }
 
@@ -51,6 +54,30 @@ for_members() {
     jobs+=" $!"
   done
   for job in $jobs; do wait "$job"; done
+}
+
+# next_start HOST: with proofs, checks the unit, the settings, the program, the keys and the disk, as Quorate does before
+# its first change, and before each stop and start.
+next_start() {
+  ! proofs || on "$1" 'set -ea
+    exec >/dev/null
+    systemctl show --property=LoadState,NeedDaemonReload,User,ExecStart,EnvironmentFiles etcd
+    systemctl cat etcd
+    . /etc/etcd/etcd.env
+    /opt/etcd/current/etcd --version
+    df /var/lib
+    cd /etc/etcd/pki
+    SSL_CERT_FILE=/dev/null
+    for name in server peer; do
+      setpriv --reuid=etcd --regid=etcd --init-groups test -r $name.key -a -r $name.crt -a -r ca.crt
+      [ "$(openssl x509 -in $name.crt -noout -pubkey)" = "$(openssl pkey -in $name.key -pubout)" ]
+    done'
+}
+
+# With proofs, reads on every host whose data it has, as Quorate does before each start and each restore.
+whose_data() {
+  local members='h1 h2 h3 h4 h5'
+  ! proofs || for_members on "head -c 1024 $data/member/wal/*.wal >/dev/null 2>&1 || true"
 }
 
 client_url() { echo "https://${!1}:2379"; }
@@ -138,11 +165,12 @@ check_snapshot() {
 
 # proven_backup HOST FILE: saves the snapshot on that host, checks it, and notes what a restore must bring back.
 proven_backup() {
-  on "$1" "set -e
+  on "$1" "$even
+    set -e
     PATH=/opt/etcd/current:\$PATH
     cd /etc/etcd/pki
     export ETCDCTL_ENDPOINTS=$(client_url "$1") ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=server.crt ETCDCTL_KEY=server.key
-    GOMAXPROCS=1 GOGC=400 etcdctl snapshot save $2 >/dev/null 2>&1
+    (set +e; run_evenly $2.part 0 env GOMAXPROCS=1 GOGC=400 etcdctl snapshot save $2) >/dev/null 2>&1
     $(check_snapshot "$2") &
     revision=\$(etcdutl snapshot status $2 | cut -d , -f 2)
     etcdctl endpoint hashkv --command-timeout=10m --rev \$revision >$2.txt

@@ -11,14 +11,18 @@ others=$(leader_last | grep -v "^$from\$")
 backup "${others%%$'\n'*}" "$BACKUPS/before.db" &
 on "$from" "sed 's/${!from}:/${!to}:/g; s/\(CLUSTER_STATE\)=.*/\1=existing/' /etc/etcd/etcd.env" |
   on "$to" 'cat >/etc/etcd/etcd.env'
+members="$from $to" for_members next_start
+receive='sudo rsync'
+! proofs || receive='sudo nice ionice -c 2 -n 7 rsync --fsync'
 # rsync ends with 24 if a file was gone before it was copied.
-on "$from" "rsync -aW --rsync-path='sudo rsync' $data/ $to:$data/ || [ \$? = 24 ]"
+on "$from" "rsync -aW --rsync-path='$receive' $data/ $to:$data/ || [ \$? = 24 ]"
 ! proofs || on "$to" "sync -f $data"
 wait $!
 
 until_healthy
 ! proofs || same_data
 hand_over "$from"
+next_start "$from"
 # The times of files do not tell whether etcd has written to them, because it maps the database into its memory.
 on "$from" "set -e
   $(stop_etcd)
@@ -32,6 +36,8 @@ if proofs; then
   wait $!
 fi
 etcdctl member update "$id" --peer-urls="$(peer_url "$to")" >/dev/null
+next_start "$to"
+whose_data
 on "$to" 'systemctl start etcd'
 
 members=${members/$from/$to}

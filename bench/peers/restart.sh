@@ -3,10 +3,12 @@
 source "$(dirname "$0")/cluster.sh"
 
 same_data
+for_members next_start
 order=$(leader_last)
 for host in $order; do
   until_healthy
   hand_over "$host"
+  next_start "$host"
   if proofs; then on "$host" "$(stop_etcd) && systemctl start etcd"; else on "$host" 'systemctl restart etcd'; fi
 done
 until_healthy

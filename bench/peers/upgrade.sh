@@ -10,16 +10,23 @@ for_members on "set -e
   cd /opt/etcd/$version
   echo '$sums' | sha256sum --check --quiet
   /opt/etcd/current/etcdutl check v2store --data-dir $data >/dev/null 2>&1"
+for_members next_start
 backup h1 "$BACKUPS/before.db"
 
 order=$(leader_last)
 for host in $order; do
   until_healthy
   hand_over "$host"
-  on "$host" "$(stop_etcd) && ln -sfn $version /opt/etcd/current && systemctl start etcd"
   if proofs; then
+    next_start "$host"
+    on "$host" "$(stop_etcd) && ln -sfn $version /opt/etcd/current"
+    next_start "$host"
+    whose_data
+    on "$host" 'systemctl start etcd'
     until_healthy
     same_data
+  else
+    on "$host" "systemctl stop etcd && ln -sfn $version /opt/etcd/current && systemctl start etcd"
   fi
 done
 until_healthy
