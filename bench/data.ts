@@ -37,7 +37,8 @@ export function createData(lab: HostsLab, times: number, say: (line: string) => 
   const fillFirst = async (minor: Minor, version: string): Promise<void> => {
     say(`filling a cluster of etcd ${version}`)
     await clean(version)
-    await onAll(members, `install -d -m 0700 -o etcd -g etcd ${DATA}\nsystemctl start etcd`)
+    const start = minor === '3.5' ? startCountingKeys : 'systemctl start etcd'
+    await onAll(members, `install -d -m 0700 -o etcd -g etcd ${DATA}\n${start}`)
     if (times > 1) {
       await onAll(members, `rm -rf ${SAVED}/3.*\nfstrim /var/lib`)
       filled.clear()
@@ -120,6 +121,14 @@ async function fill(lab: HostsLab, transactions: number): Promise<void> {
 const TRANSACTIONS = 1600
 /** The keys in a transaction. */
 const KEYS = 32
+
+/**
+ * etcd 3.5 shortens its log after 100,000 requests (`--snapshot-count`). The filling has few large ones, and would leave a
+ * log of gigabytes that each start reads. So only for the filling, that many keys are enough.
+ */
+const startCountingKeys = `systemctl set-environment ETCD_SNAPSHOT_COUNT=${100_000 / KEYS}
+systemctl start etcd
+systemctl unset-environment ETCD_SNAPSHOT_COUNT`
 
 async function lead(lab: HostsLab, host: string): Promise<void> {
   for (;;) {

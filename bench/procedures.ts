@@ -66,7 +66,7 @@ async function compareIn(setting: Setting): Promise<void> {
       : undefined
     const data = createData(world.lab, setting.times, say)
     // The connections of Quorate are open before the first measurement, as those of bash and Ansible are.
-    await data.reset('3.6')
+    await data.reset(here[0] === 'upgrade' ? '3.5' : '3.6')
     await world.quorate('etcd-inspect', {})
     const wanted = only ?? (isPlain ? undefined : ['bash', alike, 'Quorate'])
     for (const name of here) {
