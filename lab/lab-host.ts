@@ -138,7 +138,8 @@ export function sshAnswers(host: string, port: number, timeoutMs: number): Promi
       resolve(answer)
     }
     socket.setTimeout(timeoutMs, () => done(false))
-    socket.once('error', () => done(false))
+    // A server that ends before it greets causes no error, and the timeout ends with the socket.
+    socket.on('error', () => undefined).once('close', () => done(false))
     socket.once('data', (chunk) => done(chunk.toString().startsWith('SSH-')))
   })
 }
