@@ -50,6 +50,7 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
   let route: Route | undefined
   let silent = false
   const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | NoWay> => {
+    const startedMs = Date.now()
     const told: { words?: string; fromHost?: string } = {}
     let finding: ReturnType<FindOwnHost> | undefined
     const ownHost = () => (finding ??= findHost())
@@ -74,8 +75,8 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
     const result = await firstReached(alsoDirectly ? [first, second] : [host], {
       leadMs,
       timeoutMs: Math.min(timeoutMs, longestWaitMs),
-      // A login through a bastion may take longer than a call. That says nothing about the member.
-      extend: async () => (await (await finding)?.finishLogin()) ?? false,
+      // A login through a bastion may take most of a call's time, or more. That says nothing about the member.
+      extend: async () => (await (await finding)?.finishLogin(startedMs)) ?? false,
     })
     if ('why' in result) return { silence: result.silence, ...told }
     if (alsoDirectly || route === undefined) route = result.route

@@ -13,6 +13,10 @@ import { createEnvironment } from '../../environment.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { hostNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../../etcd/client/look-up.ts'
+import { createDialer } from '../../etcd/client/way.ts'
+import { defaultConnectSettings } from './login.ts'
+import { ownHost } from './own-host.ts'
+import { ConnectionPool } from './pool.ts'
 
 // The member `a` listens on loopback. Behind the bastion `gate` that is not the worker's loopback. Nothing runs on `b`.
 let etcd: EtcdProcesses
@@ -124,6 +128,28 @@ test('a proxy of ssh that is slower than the first question does not make a memb
   expect(await client.endpoint('a').status()).toMatchObject({ version: expect.any(String) })
   expect(client.endpoint('a').route()).toBe('forwarding')
 })
+
+test('a login that ends just within the time of a question does not make a member unknown', async () => {
+  const a = behindGate('a')
+  const inventory = { ...lab.inventory, hosts: { ...lab.inventory.hosts, a } }
+  const pool = new ConnectionPool(inventory, defaultConnectSettings)
+  closers.push(() => pool.close())
+  const own = ownHost(pool, inventory, a, new Map())
+  let timeIsOver = (): void => undefined
+  const dialer = createDialer(clientOf({}).endpoint('a').url, async () => ({
+    ...own,
+    async connect(...asked) {
+      await Promise.all([pool.connection('a'), new Promise<void>((resolve) => (timeIsOver = resolve))])
+      return own.connect(...asked)
+    },
+    finishLogin: (sinceMs) => own.finishLogin(sinceMs).finally(timeIsOver),
+  }))
+  const first = await dialer.connect(2000)
+  expect(first).toMatchObject({ route: 'forwarding' })
+  if ('stream' in first) first.stream.destroy()
+  // The login is old now, and earns no more time.
+  expect(await dialer.connect(100)).toMatchObject({ silence: 'unknown' })
+}, 30_000)
 
 test('a member that the worker reaches is asked directly', async () => {
   const a = clientOf({}).endpoint('a')

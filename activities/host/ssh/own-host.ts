@@ -13,8 +13,8 @@ export interface OwnHost {
   readonly isWorkersMachine: boolean
   /** Connects from the host to a port of its member. Never throws. */
   connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
-  /** Waits for a login that the host has begun to answer. Returns false if there is none, or if it fails. */
-  finishLogin(): Promise<boolean>
+  /** Waits for a login that the host has begun to answer. Returns true if it succeeds, or if one has after `sinceMs`. */
+  finishLogin(sinceMs: number): Promise<boolean>
 }
 
 /** The failures of the last moment, by address and port. Callers poll, and each attempt costs a line in sshd's log. */
@@ -32,7 +32,7 @@ export function ownHost(
 ): OwnHost {
   return {
     isWorkersMachine: isThisMachine(host),
-    finishLogin: () => pool.finishLogin(host.name),
+    finishLogin: (sinceMs) => pool.finishLogin(host.name, sinceMs),
     async connect(address, port, signal) {
       const key = `${host.name} ${address} ${port}`
       const known = recent.get(key)

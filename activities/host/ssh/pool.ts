@@ -15,6 +15,8 @@ export class ConnectionPool {
   readonly #greeted = new Set<string>()
   /** The hosts that have had a login, good or not. */
   readonly #tried = new Set<string>()
+  /** When each host's last good login ended. */
+  readonly #loggedInMs = new Map<string, number>()
   #closed = false
 
   constructor(inventory: Inventory, settings: ConnectSettings) {
@@ -33,15 +35,16 @@ export class ConnectionPool {
   }
 
   /**
-   * Waits for a login that the host or its bastion has begun to answer. Returns false if there is none or it fails. `ssh`
-   * does not tell how far its proxy has got, so the first login through it is always waited for.
+   * Waits for a login that the host or its bastion has begun to answer. Returns true if it succeeds, or if one has succeeded
+   * after `sinceMs`. `ssh` does not tell how far its proxy has got, so the first login through it is always waited for.
    */
-  async finishLogin(name: string): Promise<boolean> {
+  async finishLogin(name: string, sinceMs: number): Promise<boolean> {
     const opening = this.#connections.get(name)
     if (opening === undefined) return false
+    if ((this.#loggedInMs.get(name) ?? 0) > sinceMs) return true
     const { via, openssh } = this.#inventory.hosts[name]?.ssh ?? {}
     const isFirst = openssh !== undefined && !this.#tried.has(name)
-    if (!isFirst && !this.#greeted.has(name)) return via !== undefined && this.finishLogin(via)
+    if (!isFirst && !this.#greeted.has(name)) return via !== undefined && this.finishLogin(via, sinceMs)
     return opening.then(
       () => true,
       () => false,
@@ -77,7 +80,9 @@ export class ConnectionPool {
     const logIn = () =>
       openssh ? logInWithOpenSsh(this.#inventory.hosts, host, settings) : logInWithSsh2(host, via, settings)
     try {
-      return new Connection(host, await logIn(), logIn)
+      const login = await logIn()
+      this.#loggedInMs.set(host.name, Date.now())
+      return new Connection(host, login, logIn)
     } finally {
       over = true
       this.#tried.add(host.name)
