@@ -85,7 +85,9 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
 
   test('a command is acknowledged before a slow Slack has told who sent it', async () => {
     world.answerNext('users.info', { kind: 'slow', ms: 3500 })
-    expect(await world.command(world.user('slow').id, 'runs late')).toBeDefined()
+    const answer = await world.command(world.user('slow').id, 'runs late')
+    // Nobody knows yet whether the command is accepted, so the channel is not shown it.
+    expect(answer?.body).toEqual({})
     expect(bot.heard).not.toContainEqual(expect.objectContaining({ text: 'runs late' }))
     expect(await bot.hears('runs late')).toMatchObject({ addressed: true })
   }, 15_000)
