@@ -2,6 +2,8 @@ import { expect, test } from '@jest/globals'
 import { settingsIn, withSettings } from './config-file.ts'
 import { judgePodData } from './pod-data.ts'
 import { imageIn, withImage } from './pod-edit.ts'
+import { startedWith } from './running-etcd.ts'
+import { podSettings, withHostPaths } from './static-pod.ts'
 import { isManifest } from '../settings/is-manifest.ts'
 
 /** The manifest that kubeadm writes, with another mount for the certificates. */
@@ -151,3 +153,10 @@ test.each([
   ['ETCD_NAME=m1\n', false],
   ['', false],
 ])('%j is a manifest: %s', (text, is) => expect(isManifest(text)).toBe(is))
+
+test('the paths of a running pod compare with those of its manifest', () => {
+  const running = (certificate: string) =>
+    withHostPaths(startedWith([`--cert-file=${certificate}`, '--data-dir=/var/lib/etcd'], []), manifest)
+  expect([...running('/pki/server.crt')]).toEqual([['cert-file', podSettings(manifest).get('cert-file')]])
+  expect(running('/pki/old.crt').get('cert-file')?.value).toBe('/etc/kubernetes/pki/etcd/old.crt')
+})

@@ -29,11 +29,25 @@ export function podSettings(text: string): ReadonlyMap<string, Found> {
     words,
     found.env.map(({ name, value }) => `${name}=${value}`),
   )
-  const mounts = mountsOf(found, volumes)
-  return new Map(
-    [...settings].map(([flag, each]) => [flag, { ...each, value: movedPath(mounts, each.value) }]),
-  )
+  return moved(settings, mountsOf(found, volumes))
 }
+
+/**
+ * Converts the settings of a pod's running etcd as `podSettings` converts those of its manifest, so that they compare.
+ * The data directories are left out: the manifest's mounts do not prove which ones the running container has.
+ */
+export function withHostPaths(
+  running: ReadonlyMap<string, Found>,
+  manifest: string | undefined,
+): ReadonlyMap<string, Found> {
+  if (manifest === undefined) return running
+  const { found, volumes } = podIn(manifest)
+  const settings = new Map([...running].filter(([flag]) => !/^(data|wal)-dir$/.test(flag)))
+  return moved(settings, mountsOf(found, volumes))
+}
+
+const moved = (settings: ReadonlyMap<string, Found>, mounts: ReturnType<typeof mountsOf>) =>
+  new Map([...settings].map(([flag, each]) => [flag, { ...each, value: movedPath(mounts, each.value) }]))
 
 function podIn(text: string) {
   const yaml = readYaml('manifest', text)

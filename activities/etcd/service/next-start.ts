@@ -11,6 +11,7 @@ import { naming, readConfig } from '../config/config-file.ts'
 import { tlsPaths } from '../config/model-settings.ts'
 import { readMounts, pathOnHost } from '../config/mounts.ts'
 import { findRefusedSettings } from '../config/refused-settings.ts'
+import { withHostPaths } from '../config/static-pod.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
@@ -122,17 +123,9 @@ async function readNextStart(
     hasConfig: text !== undefined,
     // etcd resolves a relative path in a directory that is unknown here.
     pathsKnown: pathsKnown && !/^[^/]/.test(asked.dataDir),
-    running: comparable ? seenLikeFiles(running.settings, isPod) : undefined,
+    running: comparable ? withHostPaths(running.settings, isPod ? text : undefined) : undefined,
     removalsKnown: next.complete || running?.olderThanConfig === true,
   }
-}
-
-/** The settings of a manifest have the paths of the host, so those of the process do not compare. */
-function seenLikeFiles<Value extends { readonly value: string }>(
-  settings: ReadonlyMap<string, Value>,
-  isPod: boolean,
-): ReadonlyMap<string, Value> {
-  return isPod ? new Map([...settings].filter(([, { value }]) => !value.startsWith('/'))) : settings
 }
 
 interface Written {
