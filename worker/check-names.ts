@@ -7,7 +7,7 @@ import type { CallStep, Step, Template } from '../dsl/program/program.ts'
 import { own, recordOf } from '../dsl/util/json.ts'
 import { alternatives } from '../dsl/util/near.ts'
 import { shortened } from '../dsl/util/text.ts'
-import type { StartRefusal } from '../workflows/contract/run-api.ts'
+import type { LoadedRun, StartRefusal } from '../workflows/contract/run-api.ts'
 import { summaryOf } from '../workflows/interpreter/summary.ts'
 import { knownValues } from '../workflows/plan/plan-knowledge.ts'
 import type { StartContext, StepAtStart } from '../workflows/plan/steps-at-start.ts'
@@ -18,7 +18,7 @@ import { knownTexts, namedInputsOf, namesPlace, type NamingAction } from './name
 export interface NamesOfWorker {
   readonly catalogue: ReadonlyMap<string, NamingAction>
   readonly inventory: HostOwners
-  /** Empty if the worker has none, or cannot read them. Then no channel is wrong, as notices never fail a run. */
+  /** Empty if the worker has none, or cannot read them. Then no channel is unknown. */
   readonly channels: readonly string[]
 }
 
@@ -26,13 +26,14 @@ const mostReasons = 5
 
 /**
  * Checks every name that is known before the first step, in every step that the run may perform: hosts, clusters,
- * members, channels and secrets. Without a cluster it also checks that `lock` covers the changes.
+ * members and secrets. Without a cluster it also checks that `lock` covers the changes. An unknown channel is only a
+ * warning, because a notification never fails a run.
  */
 export async function checkNames(
   run: RunAtStart,
   lock: RunLock | undefined,
   known: NamesOfWorker,
-): Promise<StartRefusal | undefined> {
+): Promise<Pick<LoadedRun, 'refusal' | 'warnings'>> {
   const check = new NameCheck(lock, known)
   const reasons = new Set<string>()
   let first: Omit<StartRefusal, 'why'> | undefined
@@ -44,11 +45,19 @@ export async function checkNames(
     }
     if (reasons.size >= mostReasons) break
   }
-  return first && { ...first, why: [...reasons].join(' ') }
+  return {
+    ...(first && { refusal: { ...first, why: [...reasons].join(' ') } }),
+    warnings: [...check.unknownChannels]
+      .slice(0, mostReasons)
+      .map(
+        (name) => `${unknown('The worker has no channel', name, known.channels)} It will not be notified.`,
+      ),
+  }
 }
 
 /** Goes through the steps in their order, because a step can add what a later one names. */
 class NameCheck {
+  readonly unknownChannels = new Set<string>()
   readonly #lock: RunLock | undefined
   readonly #known: NamesOfWorker
   readonly #checked = new Set<string>()
@@ -64,7 +73,7 @@ class NameCheck {
 
   async *reasonsAgainst({ step, here, callee }: StepAtStart): AsyncGenerator<string> {
     if (step.kind === 'manual') this.#writesFiles = true
-    if (step.kind === 'notify') yield* this.#unknownChannels(knownTexts(step.to, here).texts)
+    if (step.kind === 'notify') this.#noteChannels(knownTexts(step.to, here).texts)
     if (step.kind === 'call' && callee) yield* this.#against(step, callee)
     const action = this.#known.catalogue.get(actionOf(step))
     if (action === undefined || !('with' in step)) return
@@ -115,11 +124,10 @@ class NameCheck {
     return 'why' in read ? read.why : undefined
   }
 
-  *#unknownChannels(names: readonly string[]): Generator<string> {
+  #noteChannels(names: readonly string[]): void {
     const { channels } = this.#known
     for (const name of names)
-      if (channels.length > 0 && !channels.includes(name))
-        yield unknown('The worker has no channel', name, channels)
+      if (channels.length > 0 && !channels.includes(name)) this.unknownChannels.add(name)
   }
 
   /** A called runbook runs under the lock of the run. One that names its own lock relies on it. */

@@ -153,7 +153,6 @@ test.each<[string, string, string, RegExp]>([
   ['an own action', '', '- { uses: web.reboot, with: { host: wbe3 } }', misspelt],
   ['a cluster', '', `${first}\n- { uses: etcd.inspect, with: { cluster: dmeo } }`, /no cluster "dmeo"/],
   ['a member', 'cluster: demo', defragment('etcd-9'), /demo has no member "etcd-9"/],
-  ['a channel', '', '- notify: { message: m, to: [oncal] }', /no channel "oncal"; did you mean "oncall"/],
   ['a variable with a secret', '', `${first}\n${unset}`, /NOT_SET_AT_ALL .* is not set/],
   ['a file with a secret', '', `${first}\n${absent}`, /no\/such\/file .* cannot be read/],
   [
@@ -228,4 +227,11 @@ test('the refusal names the first step, and at most five reasons', async () => {
   })
   expect(refusal).toMatchObject({ step: 'forEach-1[x0]/uses-1', summary: 'x0: run a command: x' })
   expect(refusal?.why.match(/has no host/g)).toHaveLength(5)
+})
+
+test('an unknown channel is one warning, and the run is not refused', async () => {
+  const notify = '- notify: { message: m, to: [oncal, oncall] }'
+  const { refusal, warnings } = await start('', `${notify}\n${notify}`)
+  expect(refusal).toBeUndefined()
+  expect(warnings).toEqual([expect.stringMatching(/no channel "oncal"; did you mean "oncall"/)])
 })

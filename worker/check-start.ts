@@ -15,18 +15,19 @@ interface StartOptions {
 
 /** Chooses the lock of a run without a cluster, and checks the names in the steps of any run. Throws `InputError`. */
 export async function checkStart(
-  loaded: Pick<LoadedRun, 'program' | 'inputs' | 'by' | 'inventory'>,
+  loaded: Pick<LoadedRun, 'program' | 'inputs' | 'by' | 'inventory' | 'warnings'>,
   id: string,
   { catalogue, inventory, channels: readChannels }: StartOptions,
-): Promise<Pick<LoadedRun, 'lock' | 'refusal'>> {
+): Promise<Pick<LoadedRun, 'lock' | 'refusal' | 'warnings'>> {
   const { program, inputs, by, inventory: read = {} } = loaded
   // `run.startedAt` is left out, so that nothing which depends on it counts as known.
   const run = { program, given: { inputs, inventory: read, run: { id, runbook: program.name, by } } }
   const lock = await chooseLock(run, inventory)
   const channels = await readChannels().then(Object.keys, () => [])
-  const refusal = await checkNames(run, lock, { catalogue, inventory, channels })
-  if (lock === undefined) return refusal ? { refusal } : {}
+  const names = await checkNames(run, lock, { catalogue, inventory, channels })
+  const checked = { ...names, warnings: [...(loaded.warnings ?? []), ...(names.warnings ?? [])] }
+  if (lock === undefined) return checked
   const entries = (lock.hosts ?? []).map((host) => inventory.hosts[host])
   const digest = createHash('sha256').update(canonicalText({ lock, inputs, read, entries })).digest('hex')
-  return { lock: { ...lock, digest }, ...(refusal && { refusal }) }
+  return { lock: { ...lock, digest }, ...checked }
 }

@@ -54,7 +54,7 @@ export interface Plan {
   readonly noReturn: readonly { readonly step: string; readonly summary: string; readonly why: string }[]
   /** Questions that only the run can answer. One sentence each. */
   readonly open: readonly string[]
-  /** About the files of the runbook, one line each. */
+  /** About the files of the runbook and its channels, one line each. */
   readonly warnings?: readonly string[]
   readonly durations: Durations
 }
