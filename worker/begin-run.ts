@@ -4,6 +4,7 @@ import type { Environment } from '../activities/engine/action/environment.ts'
 import { InputError } from '../activities/common/failure.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
 import { render } from '../dsl/expression/expression.ts'
+import { limits } from '../dsl/expression/functions/work.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { catalogueId, reportPage, type UiPaths } from '../dsl/pages/run-page.ts'
 import { isUnnamed } from '../dsl/policy/person.ts'
@@ -112,6 +113,7 @@ export async function withContext(
     evidence: true,
     inTurns: true,
     longLoops: true,
+    expressionSteps: limits.steps,
     marks: true,
     taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(options),

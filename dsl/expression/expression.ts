@@ -7,7 +7,7 @@ import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
 import { type PartRead, partsRead, pathOf } from './parts-read.ts'
 import { WantedParts } from './wanted-parts.ts'
-import { limits, resetWork } from './functions/work.ts'
+import { limits, resetWork, stepLimitKey } from './functions/work.ts'
 
 /** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
 export type ExpressionScope = Readonly<Record<string, Json>>
@@ -139,7 +139,7 @@ function run(expression: Expression, scope: ExpressionScope): unknown {
     name,
     toCel(value, childTree(doubles, name), budget),
   ])
-  resetWork()
+  resetWork(scope[stepLimitKey])
   return evaluateCel(Object.fromEntries(variables))
 }
 

@@ -274,7 +274,7 @@ export interface LoadRequest {
 
 export interface LoadedRun {
   readonly program: Program
-  /** About the files of the runbook, one line each. */
+  /** About the files of the runbook and its channels, one line each. */
   readonly warnings?: readonly string[]
   /** The checked inputs: with defaults, durations in milliseconds, sizes in bytes. */
   readonly inputs: Readonly<Record<string, Json>>
@@ -299,6 +299,8 @@ export interface LoadedRun {
   readonly inTurns?: true
   /** True if loops are limited and paced, and a large state is packed. Missing in older runs. */
   readonly longLoops?: true
+  /** The limit for the work of an expression. It is pinned, because an expression must fail alike in every replay. */
+  readonly expressionSteps?: number
   /** True if the run marks the hosts of the clusters that it locks. Missing in runs that are older than `quorate.marks`. */
   readonly marks?: true
   /** The time that workers allow a workflow task. Missing in older runs. */

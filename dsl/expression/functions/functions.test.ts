@@ -119,13 +119,20 @@ test.each([
   [doubled('"ab"', 'x + x'), 'more than 4,000,000 characters'],
   [doubled('[1]', 'x + x'), 'more than 200,000 items'],
   [doubled('1', 'dyn([x, x])'), 'more than 200,000 parts'],
-  [`${doubled('1', 'dyn([x, x])')}.distinct()`, '10,000,000 steps'],
+  [`${doubled('1', 'dyn([x, x])')}.distinct()`, '50,000,000 steps'],
   [doubled('1', '{x: x}'), 'At most 3 loops'],
-  ['many.all(m, many.exists(o, true))', '10,000,000 steps'],
-  ['many.all(m, page in [page + "a", page])', '10,000,000 steps'],
-  ['many.map(m, page.contains("b"))', '10,000,000 steps'],
-  ['page.lastIndexOf(page.substring(500000) + "b")', '10,000,000 steps'],
-  ['duration(page.substring(0, 2000).replace("a", "1")) > duration("1s")', '10,000,000 steps'],
+  ['many.all(m, many.exists(o, true))', '50,000,000 steps'],
+  ['many.all(m, page in [page + "a", page])', '50,000,000 steps'],
+  ['many.map(m, page.contains("b"))', '50,000,000 steps'],
+  ['page.lastIndexOf(page.substring(500000) + "b")', '50,000,000 steps'],
+  ['duration(page.substring(0, 2000).replace("a", "1")) > duration("1s")', '50,000,000 steps'],
 ])('%s is refused', (source, why) => {
   expect(() => valueOf(source)).toThrow(why)
+})
+
+test.each([
+  ['many.take(1000)', 'x.all(a, x.all(b, a.name != b.name || a.lag == b.lag && a.load == b.load))'],
+  ['many.take(100)', 'x.all(a, x.all(b, x.all(c, a.name != b.name || a.lag == b.lag || c.lag < 0)))'],
+])('nested loops over %s with three comparisons are within the limit', (list, source) => {
+  expect(valueOf(source.replaceAll('x.', `${list}.`))).toBe(true)
 })

@@ -1,6 +1,7 @@
 /** The limits of one evaluation. They are counted, not timed, so that a workflow replays with the same result. */
 export const limits = {
-  steps: 10_000_000,
+  /** Enough for two nested loops over 1,000 items with several comparisons. */
+  steps: 50_000_000,
   /** The limit for a text that an expression makes, and for all texts in its result. */
   characters: 4_000_000,
   /** The limit for the values that an expression reads, for a list that it makes, and for its result. */
@@ -12,10 +13,15 @@ export const limits = {
 export const charactersPerStep = 8
 
 /** Evaluation is synchronous, so one counter serves all runs of a worker. */
-let stepsLeft: number = limits.steps
+let stepLimit: number = limits.steps
+let stepsLeft = stepLimit
 
-export function resetWork(): void {
-  stepsLeft = limits.steps
+/** The key under which a scope may have its own limit of steps. No expression can name it. */
+export const stepLimitKey = '#steps'
+
+export function resetWork(limit: unknown): void {
+  stepLimit = typeof limit === 'number' ? limit : limits.steps
+  stepsLeft = stepLimit
 }
 
 /** Counts work before it is done. Throws if the evaluation has no steps left for it. */
@@ -23,7 +29,7 @@ export function spend(steps: number): void {
   stepsLeft -= steps
   if (stepsLeft < 0)
     throw new Error(
-      `it takes more than ${grouped(limits.steps)} steps. Filter long lists first, or look items up in a map`,
+      `it takes more than ${grouped(stepLimit)} steps. Filter long lists first, or look items up in a map`,
     )
 }
 
