@@ -12,6 +12,7 @@ import { assertBody, groupBody, setBody } from './compile-plain.ts'
 import { compileDuration, waitBody } from './compile-wait.ts'
 import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
 import { warnOfOnFailure } from './no-effect.ts'
+import { warnOfRejection } from './rejections.ts'
 import { parseDuration } from '../util/duration.ts'
 import type { Step } from '../program/program.ts'
 import type { StepKind, StepSource } from './runbook-schema.ts'
@@ -115,6 +116,7 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
     ...around,
   }
   const step: Step | undefined = body.fields === undefined ? undefined : { ...common, ...body.fields }
+  if (step !== undefined) warnOfRejection(context, step)
   return { step, scope: scopeAfter(context, body.scope, read.kind), changes }
 }
 

@@ -52,3 +52,26 @@ test.each([
   const compiled = compile(steps)
   expect(compiled.ok ? compiled.value.rejectionsStand : compiled.problems).toBe(mark)
 })
+
+test.each([
+  ['{ steps: [steps: [approve: { message: m }]], rescue: [wait: 1s] }', /type: boolean/],
+  ['{ approve: { message: m }, onFailure: continue }', /type: boolean/],
+  ['{ manual: { message: m }, onFailure: continue }', /skippable: true/],
+  ['{ phase: P, onFailure: continue }, manual: { message: m }', /skippable: true/],
+  ['{ steps: [{ manual: { message: m }, rescue: [wait: 1s] }], rescue: [wait: 1s] }', /skippable: true/],
+])('a handler that a rejection does not reach gets one warning: %s', (steps, hint) => {
+  expect(compile(steps)).toMatchObject({
+    ok: true,
+    warnings: [{ code: 'REJECTION', hint: expect.stringMatching(hint) }],
+  })
+})
+
+test.each([
+  '{ approve: { message: m, expires: 1h }, onFailure: continue }',
+  '{ wait: 1s, rescue: [approve: { message: m }] }',
+  '{ manual: { message: m }, undo: [{ manual: { message: m }, onFailure: continue }] }',
+  '{ id: q, ask: { message: m, type: boolean } }, { if: steps.q.answer, wait: 1s }',
+  '{ manual: { message: m }, skippable: true }',
+])('this gets no warning: %s', (steps) => {
+  expect(compile(steps)).toEqual({ ok: true, value: expect.anything() })
+})

@@ -30,6 +30,8 @@ export const codes = {
   WRONG_VALUE: 'The value has the right type, but is not allowed here.',
   NO_EFFECT:
     'Warning: this does not do what it seems to. `onFailure` on a group or loop is not for the steps in it, and `has` is true for a field that is null.',
+  REJECTION:
+    'Warning: neither `rescue` nor `onFailure: continue` applies when a person rejects an `approve` or `manual` step. For optional steps, use `ask` with `type: boolean`, and read its `answer` in their `if`. For optional manual work, use `skippable: true`.',
   NO_UNIT:
     'Warning: a duration is written as a plain number, which counts as milliseconds. Add the unit: 10s or 10ms. Plain numbers are meant for programs that send JSON.',
   STEP_KIND:
