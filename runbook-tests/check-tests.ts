@@ -10,6 +10,7 @@ import type { Program, Step } from '../dsl/program/program.ts'
 import { problemAt, type Range, sortProblems } from '../dsl/yaml/source.ts'
 import { childOf, entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../dsl/yaml/yaml-node.ts'
 import { failureWord } from './answers.ts'
+import { currentName } from './former-steps.ts'
 import { partial } from './partial-schema.ts'
 import { patternProblem } from './text-pattern.ts'
 import type { TestFile } from './read-tests.ts'
@@ -124,7 +125,7 @@ const actionOf = (step: Step): string | undefined =>
 
 /** The steps with this name. Reports a problem if there are none. */
 function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
-  const wanted = withoutIterations(name)
+  const wanted = withoutIterations(currentName(name, check.program))
   const steps = check.steps.filter(({ key }) => key.endsWith(wanted) && matchesStep(wanted, key))
   if (steps.length > 0) return steps
   // A step without an id has a generated one.

@@ -2,6 +2,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { parseDuration } from '../dsl/util/duration.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { parseMoment } from '../dsl/util/moment.ts'
+import { renamerFor } from './former-steps.ts'
 import { judge, type UnmetExpectation } from './judge.ts'
 import { play, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
@@ -25,15 +26,16 @@ export async function runTest(
   program: Program,
   complete: CompleteOutput,
 ): Promise<TestResult> {
+  const renamed = renamerFor(program)
   const script = {
     inputs: { ...file.inputs, ...test.inputs },
     inventories: [file.inventory, test.inventory],
-    given: [file.given, test.given] as const,
-    decide: test.decide.map(decisionOf),
+    given: [renamed.given(file.given), renamed.given(test.given)] as const,
+    decide: test.decide.map(renamed.decision).map(decisionOf),
     startMs: parseMoment(test.startsAt ?? file.startsAt ?? defaultStart),
   }
   const run = await play(program, script, complete)
-  const misses = judge(file, test, program, run)
+  const misses = judge(file, { ...test, expect: renamed.expect(test.expect) }, program, run)
   const hint = misses.length === 0 ? undefined : missingFieldHint(run)
   return { name: test.name, misses, ...(hint !== undefined && { hint }) }
 }

@@ -1,0 +1,123 @@
+// Tests name the steps of the library as the release had them for which they were written.
+import { everyStep } from '../dsl/program/every-step.ts'
+import type { Program, Step } from '../dsl/program/program.ts'
+import { cached } from '../dsl/util/cached.ts'
+import { isRecord, own } from '../dsl/util/json.ts'
+import { matchesStep, withoutIterations } from './step-names.ts'
+import { isDetail, type TestCase } from './test-schema.ts'
+
+const tlsRounds = ['trust', 'peers', 'clients'].flatMap((round): [string, string][] => [
+  [`${round}/${round}Members`, `${round}Members`],
+  [`${round}Well`, 'now'],
+  [`${round}Now`, 'now'],
+  [round, `${round}Members`],
+])
+
+/** The IDs that have changed, by runbook. A step that only moved into a group, a part or a call needs no entry. */
+const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'etcd-bootstrap': { 'records/dns': 'dns', records: 'dns' },
+  'etcd-downgrade': { well: 'now' },
+  'etcd-enable-tls': Object.fromEntries(tlsRounds),
+  'etcd-readdress-rolling': { back: 'joined' },
+  'etcd-reconfigure': { well: 'now', back: 'joined' },
+  'etcd-replace-member': { 'destination/check': 'check' },
+  'etcd-restore-snapshot': {
+    'ready/fence': 'fence',
+    'ready/stage': 'stage',
+    'restore/configuration': 'configuration/uses-1',
+  },
+  'etcd-rolling-upgrade': { well: 'now' },
+}
+
+interface Segment {
+  readonly id: string
+  /** Such as `[etcd-1]`, or "". */
+  readonly iteration: string
+}
+
+/**
+ * Returns the name that a step of the library has now. A name that matches a step as it is written, or that matches no
+ * step of the library, is returned unchanged.
+ */
+export function currentName(name: string, program: Program): string {
+  const [steps, plain] = [stepsOf(program), withoutIterations(name)]
+  const isAction = plain.includes('.')
+  if (isAction || steps.some(({ key }) => key.endsWith(plain) && matchesStep(plain, key))) return name
+  const runbooks = [
+    { name: program.name, steps: program.steps },
+    ...steps.flatMap((step) => (step.kind === 'call' ? [{ name: step.call, steps: step.steps }] : [])),
+  ].filter((runbook) => /^(etcd|kubernetes)-/.test(runbook.name))
+  const written = name.split('/').map((text) => {
+    const id = withoutIterations(text)
+    return { id, iteration: text.slice(id.length) }
+  })
+  const loops = new Set(steps.filter(({ kind }) => kind === 'forEach').map(({ key }) => key))
+  const found = runbooks.flatMap((runbook) => {
+    // Keys that the compiler makes up have a dash. They count positions, so only the last one says anything.
+    const named = written.filter(({ id }, at) => !id.includes('-') || at === written.length - 1)
+    const wanted = Object.entries(own(renamed, runbook.name) ?? {}).reduce(rename, named)
+    return everyStep(runbook.steps).flatMap((step) => nameFor(wanted, step, loops) ?? [])
+  })
+  return found.toSorted((one, other) => idCount(one) - idCount(other))[0] ?? name
+}
+
+const stepsOf = cached((program: Program) => everyStep(program.steps))
+
+/** Returns functions that give the steps in each part of a test their current names. */
+export function renamerFor(program: Program) {
+  const name = (value: unknown) => (typeof value === 'string' ? currentName(value, program) : value)
+  const keys = <Value>(map: Readonly<Record<string, Value>>) =>
+    Object.fromEntries(Object.entries(map).map(([key, value]) => [currentName(key, program), value]))
+  const calls = (items: unknown[] | undefined) => items?.map((one) => (isRecord(one) ? keys(one) : name(one)))
+  return {
+    given: keys,
+    decision: (one: unknown) =>
+      isRecord(one)
+        ? Object.fromEntries(
+            Object.entries(one).map(([key, value]) => [key, isDetail(key) ? value : name(value)]),
+          )
+        : one,
+    expect: (expected: TestCase['expect']): TestCase['expect'] => ({
+      ...expected,
+      calls: calls(expected.calls),
+      changes: calls(expected.changes),
+      includes: calls(expected.includes),
+      never: calls(expected.never),
+      waits: expected.waits?.map((one) => (isRecord(one) ? { ...one, at: name(one['at']) } : name(one))),
+      steps: expected.steps && keys(expected.steps),
+    }),
+  }
+}
+
+function rename(segments: readonly Segment[], [from, to]: readonly [string, string]): readonly Segment[] {
+  const former = from.split('/')
+  const at = segments.findIndex((_, start) => former.every((id, next) => segments[start + next]?.id === id))
+  if (at < 0) return segments
+  const iteration = segments.slice(at, at + former.length).find((each) => each.iteration)?.iteration ?? ''
+  const now = to.split('/').map((id, index) => ({ id, iteration: index === 0 ? iteration : '' }))
+  return segments.toSpliced(at, former.length, ...now)
+}
+
+/** Returns the end of the step's key, with the iterations of `wanted`, if the key has all of `wanted` in that order. */
+function nameFor(wanted: readonly Segment[], step: Step, loops: ReadonlySet<string>): string | undefined {
+  const key = step.key.split('/')
+  // A group with one step has become that step: `consent/approve-1` is `consent`.
+  const isUnwrapped = wanted.length > 1 && step.id !== undefined && wanted.at(-1)?.id === `${step.kind}-1`
+  const segments = isUnwrapped ? wanted.slice(0, -1) : wanted
+  if (segments.at(-1)?.id !== key.at(-1)) return undefined
+  const name = [...key]
+  let start = key.length
+  for (const { id, iteration } of segments.toReversed()) {
+    start = key.slice(0, start).lastIndexOf(id)
+    if (start < 0) return undefined
+    const from = start
+    const loop = key.findIndex((_, at) => at >= from && loops.has(key.slice(0, at + 1).join('/')))
+    if (iteration !== '') name[Math.max(loop, start)] += iteration
+  }
+  return name.slice(start).join('/')
+}
+
+const idCount = (name: string): number =>
+  withoutIterations(name)
+    .split('/')
+    .filter((id) => !id.includes('-')).length
