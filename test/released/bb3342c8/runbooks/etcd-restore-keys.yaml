@@ -1,0 +1,119 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-restore-keys
+title: Bring keys back while the cluster runs
+situation: Data was deleted or spoilt by mistake
+description: |
+  The run reads a key, a prefix or a namespace of Kubernetes as it was: from the cluster's own history if that still has
+  it, else from the backups. It shows which keys would come back, and asks. It writes only keys that do not exist, unless
+  `overwrite` is set, and none that a client has written meanwhile. Keys with a lease do not come back. No value reaches
+  the record, the chat or Temporal. The output `undo` is the command that takes the keys away again.
+inputs:
+  cluster: { type: cluster, description: The cluster }
+  key: { type: string, default: '', description: One key }
+  prefix: { type: string, default: '', description: All keys that begin with this }
+  namespace: { type: string, default: '', description: 'A namespace of Kubernetes, with its objects' }
+  time:
+    type: string
+    default: ''
+    description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago. Default: before the last deletion'
+  revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
+  overwrite: { type: boolean, default: false, description: Also give existing keys their former value }
+  host: { type: string, default: '', description: "The host of the cluster to work on. Default: a follower's" }
+with:
+  host: ${{ vars.host }}
+  hosts: ${{ [vars.host] }}
+  path: ${{ steps.staged.path }}
+
+checks:
+  - id: before
+    uses: etcd.inspect
+    with: { hash: false }
+    allowProblems: true
+  - id: found
+    uses: keys.locate
+    with:
+      key: ${{ inputs.key }}
+      prefix: ${{ inputs.prefix }}
+      namespace: ${{ inputs.namespace }}
+      time: ${{ inputs.time }}
+      revision: ${{ inputs.revision }}
+  - set:
+      hosts: >-
+        ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
+        steps.before.members.map(m, m.isLeader, m.host) }}
+  - set:
+      host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
+      snapshot: ''
+
+steps:
+  - phase: Read the former keys
+    onFailure: rollback
+  - id: backup
+    if: '!steps.found.inHistory'
+    steps:
+      - id: sent
+        name: '${{ vars.host }}: bring the snapshot there'
+        uses: snapshot.distribute
+        with:
+          host: ${{ steps.found.point.host }}
+          path: ${{ steps.found.point.path }}
+          to: ${{ [vars.host] }}
+        onFailure: rollback
+        undo: snapshot.discard
+      - set:
+          snapshot: ${{ steps.sent.paths[vars.host] }}
+  - id: staged
+    uses: keys.stage
+    with:
+      key: ${{ inputs.key }}
+      prefix: ${{ inputs.prefix }}
+      namespace: ${{ inputs.namespace }}
+      point: ${{ steps.found.point }}
+      snapshot: ${{ vars.snapshot }}
+      overwrite: ${{ inputs.overwrite }}
+    undo: keys.discard
+  - if: vars.snapshot != ""
+    uses: snapshot.discard
+  - set:
+      others: >-
+        ${{ steps.staged.same }} keys are as they were.${{ steps.staged.kept.count == 0 ? "" :
+        " " + string(steps.staged.kept.count) + " have another value and keep it, because overwrite is not set: " +
+        steps.staged.kept.names.join(", ") + "." }}${{ steps.staged.leased.count == 0 ? "" :
+        " " + string(steps.staged.leased.count) + " have a lease and are left out: " +
+        steps.staged.leased.names.join(", ") + "." }}
+  - name: a key would come back
+    onFailure: fail
+    assert:
+      - that: steps.staged.path != ""
+        else: No key would come back. ${{ steps.found.point.text }} ${{ vars.others }}
+  - id: consent
+    name: bring ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys back
+    approve:
+      message: >
+        Keys of **${{ inputs.cluster }}** will come back from this state: ${{ steps.found.point.text }}
+
+
+        **${{ steps.staged.missing.count }} keys do not exist, and will be written.**
+        ${{ steps.staged.missing.names.join(", ") }}
+
+
+        **${{ steps.staged.overwritten.count }} keys will be overwritten.**
+        ${{ steps.staged.overwritten.names.join(", ") }}
+
+
+        ${{ vars.others }}
+
+  - phase: Write them
+  - id: put
+    uses: keys.put
+    undo: keys.undo
+
+outputs:
+  from: ${{ steps.found.point.text }}
+  restored: ${{ steps.put.done }}
+  writtenMeanwhile: ${{ steps.put.passedNames }}
+  others: ${{ vars.others }}
+  undo: >-
+    quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
+    --input path=${{ steps.staged.path }}

@@ -1,0 +1,32 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.can-spare
+description: Checks that all members are well, and that one may stop. Its outputs are those of etcd.inspect.
+inputs:
+  cluster: { type: cluster }
+  maxLag: { type: integer }
+  single: { type: boolean, default: true, description: Accept a cluster of one member }
+  oneVersion: { type: boolean, default: false, description: Refuse members whose data cannot be compared }
+  resumed: { type: boolean, default: false, description: Accept URLs that an interrupted run has left }
+checks:
+  - id: before
+    name: look at every member
+    uses: etcd.inspect
+    with:
+      maxLag: ${{ inputs.maxLag }}
+    allowProblems: true
+  - name: the cluster can spare a member
+    assert:
+      - that: >-
+          !inputs.resumed ? steps.before.problems.size() == 0 :
+          steps.before.healthy && steps.before.alarms.size() == 0 && steps.before.learners == 0
+        else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
+      - that: >-
+          steps.before.healthy &&
+          (steps.before.agree || !inputs.oneVersion && steps.before.skew > 0 && !steps.before.comparable)
+        else: Members of ${{ inputs.cluster }} are unhealthy or hold different data.
+      - that: steps.before.margin >= 1 || inputs.single && steps.before.members.size() == 1
+        else: >-
+          ${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters,
+          margin ${{ steps.before.margin }}). Add members first (etcd-expand).
+outputs: ${{ steps.before }}
