@@ -14,7 +14,7 @@ const pictures = {
   'temporal-ui-catalogue.png': 'ui-catalogue.png',
   'temporal-ui-waits.png': 'ui-waits.png',
 }
-const suites = ['test/process/ui.test.ts', 'test/audit-pages.test.ts']
+const suites = ['test/process/ui.full.test.ts', 'test/audit-pages.full.test.ts']
 const tests = 'a member is moved|a cluster is recovered|light scheme and 1280'
 
 const say = (line) => process.stderr.write(`${line}\n`)

@@ -125,8 +125,8 @@ api_bind_addr = "127.0.0.1:${port}"
 `
 
 /** Sets `backup` of the cluster `demo` in an inventory file. */
-export function setBackup(file: string, backup: object): void {
+export function setBackup(file: string, backup: object, cluster = 'demo'): void {
   const document = parseDocument(readFileSync(file, 'utf8'))
-  document.setIn(['clusters', 'demo', 'backup'], JSON.parse(JSON.stringify(backup)))
+  document.setIn(['clusters', cluster, 'backup'], JSON.parse(JSON.stringify(backup)))
   writeFileSync(file, document.toString())
 }

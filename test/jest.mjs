@@ -41,11 +41,11 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
   }
 }
 
-/** Adds up the results. With `CI=true` a skipped test counts as failed. */
-export function total(counted) {
+/** Adds up the results. A skipped test counts as failed with `CI=true`, and without `maySkip`. */
+export function total(counted, { maySkip = true } = {}) {
   const sum = (key) => counted.reduce((all, each) => all + each[key], 0)
   const [passed, failed, skipped] = [sum('passed'), sum('failed'), sum('skipped')]
-  return process.env.CI === 'true'
+  return process.env.CI === 'true' || !maySkip
     ? { passed, failed: failed + skipped, skipped: 0 }
     : { passed, failed, skipped }
 }

@@ -1,59 +1,109 @@
 // Downloads the programs that the tests need, if they are missing. With `CI=true` it also installs Debian packages.
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import process from 'node:process'
+import { root, run } from './jest.mjs'
+import { lastReleaseIn, otherNode, releases } from './versions.mjs'
 
 const ci = process.env.CI === 'true'
 
-/** Provides everything for tests with these minor versions of etcd. Returns the path of Chromium, if there is one. */
-export async function provide(minors, say) {
-  const { createBinaryFinder } = await import('../dist/lab/programs/binaries.js')
-  const finder = createBinaryFinder({ onProgress: say })
+const finderFor = async (say) =>
+  (await import('../dist/lab/programs/binaries.js')).createBinaryFinder({ onProgress: say })
+
+/** Provides what `npm test` uses, and nothing else: Temporal, and the two versions of etcd of an upgrade. */
+export async function provideForProcedures(say) {
+  const finder = await finderFor(say)
+  await Promise.all([finder.temporal(), finder.etcd('3.6').then(() => finder.etcd('3.5'))])
+  return {}
+}
+
+/** Provides everything for `npm run test:full`. Returns the environment variables that tell the tests where it is. */
+export async function provideForFull(say) {
+  const finder = await finderFor(say)
   const fetched = async () => {
+    await provideForProcedures(say)
     await provideObjectStore('seaweedfs', say)
-    await finder.temporal()
     await finder.temporalTestServer()
-    for (const minor of minors.filter((each) => each !== '3.4')) await finder.etcd(minor)
+    await finder.etcd('3.7')
+    await provideKubernetes(say)
+    await provideOtherNode(say)
+    await provideRelease(say)
   }
   // Only one apt-get can run at a time.
   const installed = async () => {
-    if (minors.includes('3.4')) await finder.etcd('3.4')
     await provideSynapse(say)
     await provideHosts(say)
     await providePostgres(say)
     if (spawnSync('haproxy', ['-v']).status !== 0) await aptInstall('haproxy', say)
-    for (const shell of ['tcsh', 'zsh', 'fish'])
-      if (spawnSync(shell, ['-c', 'true']).status !== 0) await aptInstall(shell, say)
+    const shells = ['tcsh', 'zsh', 'fish'].filter((shell) => spawnSync(shell, ['-c', 'true']).status !== 0)
+    if (shells.length > 0) await aptInstall(shells.join(' '), say)
     return findBrowser(say)
   }
   const [browser] = await Promise.all([installed(), fetched()])
-  return browser
+  return browser ? { QUORATE_CHROMIUM: browser } : {}
 }
 
+/** Provides everything for the campaign. Returns the same variables. */
+export async function provideForCampaign(say) {
+  await (await finderFor(say)).etcd('3.4')
+  const environment = await provideForFull(say)
+  await provideObjectStore('garage', say)
+  // Since Debian 13 each program of Prometheus has a package of its own.
+  const programs = ['redis-server', 'squid', 'buildah', 'prometheus', 'promtool', 'prometheus-alertmanager']
+  for (const name of programs) if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
+  return environment
+}
+
+/** Provides a second supported version of Node, from npm. */
+async function provideOtherNode(say) {
+  const { directory, name, program } = otherNode(await cacheDirectory())
+  if (existsSync(program)) return
+  say(`Fetching ${name} …`)
+  mkdirSync(directory, { recursive: true })
+  const quietly = ['--loglevel=error', '--no-audit', '--no-fund']
+  await run('npm', ['install', '--prefix', directory, '--no-save', ...quietly, name])
+}
+
+/** Takes the last release from the history of this clone, and lets it install and build itself. */
+async function provideRelease(say) {
+  const directory = lastReleaseIn(await cacheDirectory())
+  const commit = releases.at(-1)
+  if (!existsSync(directory)) {
+    const draft = mkdtempSync(`${directory}.`)
+    const script = 'git cat-file -e "$1" && git archive "$1" | tar -x -C "$2"'
+    if ((await run('sh', ['-c', script, 'sh', commit, draft])) !== 0) {
+      rmSync(draft, { recursive: true })
+      return say(`The test of an upgrade is skipped: this clone lacks ${commit}. Run git fetch --unshallow.`)
+    }
+    say(`Building the release ${commit} …`)
+    await lendPackages(draft)
+    renameSync(draft, directory)
+  }
+  const version = [join(directory, 'cli/bootstrap.mjs'), '--version']
+  await run(process.execPath, version, { npm_config_prefer_offline: 'true' })
+}
+
+/** Gives a checkout hard links to the packages of this clone, if it needs the same ones. That saves a minute. */
+async function lendPackages(checkout) {
+  const packagesOf = (directory) => {
+    const { packages } = JSON.parse(readFileSync(join(directory, 'package-lock.json'), 'utf8'))
+    return JSON.stringify({ ...packages, '': undefined })
+  }
+  if (packagesOf(checkout) !== packagesOf(root)) return
+  // Without the stamp of `cli/setup.mjs`, packages count as installed if they are newer than the lock file.
+  const script =
+    'cp -al node_modules "$1" 2>/dev/null && rm -f "$1/node_modules/.quorate-stamp" || rm -rf "$1/node_modules"'
+  await run('sh', ['-c', script, 'sh', checkout])
+}
+
+const cacheDirectory = async () => (await import('../dist/lab/programs/binaries.js')).cacheDirectory()
+
 /** Provides a server with the interface of S3. */
-export async function provideObjectStore(kind, say) {
+async function provideObjectStore(kind, say) {
   const { provideStore } = await import('../dist/lab/programs/store-programs.js')
   const why = await provideStore(kind, say)
   if (why !== undefined) say(`The tests of backups in S3 are skipped. ${why}`)
-}
-
-/** Provides Redis, which only the campaign needs. */
-export async function provideRedis(say) {
-  if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
-}
-
-/** Provides a proxy and a builder of images, which only the campaign needs. */
-export async function provideForDeploying(say) {
-  for (const name of ['squid', 'buildah'])
-    if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
-}
-
-/** Provides Prometheus, promtool and Alertmanager, which only the campaign needs. */
-export async function providePrometheus(say) {
-  const has = (program) => spawnSync(program, ['--version']).status === 0
-  // Since Debian 13 each has a package of its own.
-  for (const program of ['prometheus', 'promtool', 'prometheus-alertmanager'])
-    if (!has(program)) await aptInstall(program, say)
 }
 
 /** Provides the Matrix server for the chat tests. */
@@ -78,8 +128,8 @@ async function provideHosts(say) {
   await rootFileSystem([], say)
 }
 
-/** Provides kubelet, kubeadm and kube-apiserver, which only the campaign needs. Without `CI=true` it does not build them, which takes half an hour. */
-export async function provideKubernetes(say) {
+/** Provides kubelet, kubeadm and kube-apiserver. Without `CI=true` it does not build them, which takes half an hour. */
+async function provideKubernetes(say) {
   const { findKubernetes } = await import('../dist/lab/programs/kubernetes-programs.js')
   try {
     await findKubernetes({ onProgress: say, build: ci })
@@ -116,7 +166,7 @@ async function providePostgres(say) {
   }
 }
 
-/** Installs a Debian package. Does nothing without `CI=true`, root and apt-get. */
+/** Installs Debian packages. Does nothing without `CI=true`, root and apt-get. */
 function aptInstall(name, say) {
   if (!ci || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return Promise.resolve()
   say(`Installing ${name} …`)

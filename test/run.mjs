@@ -1,41 +1,55 @@
-// `npm test`: provides what the tests need, runs them, and prints `N passed, N failed` as the last line.
-// This is JavaScript, because it runs before TypeScript is installed. Its arguments go to Jest.
-import { existsSync, mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+// `npm test`, `npm run test:unit` and `npm run test:full`: provides what the tests need, runs them, and prints
+// `N passed, N failed` as the last line. This is JavaScript, because it runs before TypeScript is installed.
+//
+//     node test/run.mjs TIER,… [PATTERN …] [JEST OPTION …]
+//
+// With patterns it runs the matching files of any tier but the campaign.
 import process from 'node:process'
 import { makeReady } from '../cli/setup.mjs'
 import { jest, root, run, tallyText, total } from './jest.mjs'
 import { keepFilesInMemory } from './memory.mjs'
-import { provide } from './provide.mjs'
+import { provideForFull, provideForProcedures } from './provide.mjs'
+import { testFiles, tierOf } from './tiers.mjs'
 
 const say = (line) => process.stderr.write(`${line}\n`)
 
-/** A second supported version of Node, for some tests that need no lab. */
-const otherNode = '24.21.0'
-const pureSuites = [
-  'dsl/(compile/compile|expression|inventory|yaml)',
-  'workflows/interpreter/(interpreter|override)',
-  'activities/etcd/settings/',
-  'cli/view/(prompt|terminal|view)\\.',
-]
-
-async function main(jestArguments) {
+async function main([tiers = '', ...words]) {
   const beganMs = Date.now()
+  const firstOption = words.findIndex((word) => word.startsWith('-'))
+  const patterns = firstOption < 0 ? words : words.slice(0, firstOption)
+  const files = filesToRun(tiers.split(','), patterns)
+  const has = (tier) => files.some((path) => tierOf(path) === tier)
   keepFilesInMemory(say)
   await makeReady(root, say)
-  const all = jestArguments.length === 0
-  const [browser, checked] = await Promise.all([provide(['3.6', '3.5', '3.7'], say), all && check()])
-  const options = { say, environment: browser ? { QUORATE_CHROMIUM: browser } : {} }
+  const [environment, checked] = await Promise.all([
+    has('full') ? provideForFull(say) : has('procedures') ? provideForProcedures(say) : {},
+    has('full') && words.length === 0 ? check() : [],
+  ])
   say(`Ready after ${minutes(beganMs)}.`)
-  // Three test files run at a time on two processors, because they wait half of the time.
-  const suite = await jest('suite', ['--maxWorkers=3', ...jestArguments], options)
-  say(
-    `Longest, in s: ${suite.suites.slice(0, 40).map(({ path, seconds }) => `${path} ${Math.round(seconds)}`)}`,
-  )
-  const tally = total([suite, ...(all ? [checked, await onOtherNode(options)] : [])])
+  // Three test files with a lab run at a time on two processors, because they wait half of the time.
+  const workers = `--maxWorkers=${has('full') || has('procedures') ? 3 : '100%'}`
+  const options = [workers, ...words.slice(patterns.length), '--runTestsByPath', ...files]
+  const suite = await jest(tiers.replace(',', '-'), options, { say, environment })
+  const longest = suite.suites.slice(0, 10).map(({ path, seconds }) => `${path} ${Math.round(seconds)} s`)
+  say(`Longest: ${longest.join(', ')}`)
   say(`The whole took ${minutes(beganMs)}.`)
+  // Only the full tier has tests that a machine may be unable to run.
+  const tally = total([suite, ...checked], { maySkip: has('full') })
   console.log(tallyText(tally))
   return tally.failed === 0 ? 0 : 1
+}
+
+function filesToRun(tiers, patterns) {
+  const isWanted = (path) =>
+    patterns.length === 0
+      ? tiers.includes(tierOf(path))
+      : tierOf(path) !== 'campaign' && patterns.some((pattern) => new RegExp(pattern).test(path))
+  const files = testFiles().filter(isWanted)
+  if (files.length === 0)
+    throw new Error(
+      `No test file matches ${patterns.join(' or ')}. For test/campaign/, use: npm run campaign -- --only PATTERN`,
+    )
+  return files
 }
 
 const minutes = (sinceMs) => `${((Date.now() - sinceMs) / 60_000).toFixed(1)} min`
@@ -43,33 +57,7 @@ const minutes = (sinceMs) => `${((Date.now() - sinceMs) / 60_000).toFixed(1)} mi
 async function check() {
   say('npm run check')
   const code = await run('npm', ['run', '--silent', 'check'])
-  return { passed: code === 0 ? 1 : 0, failed: code === 0 ? 0 : 1, skipped: 0 }
-}
-
-/** Runs the tests that need no lab on a newer Node, which comes from npm and is kept in the cache directory. */
-async function onOtherNode(options) {
-  const nothing = { passed: 0, failed: 0, skipped: 0 }
-  if (process.versions.node.startsWith(`${otherNode.split('.')[0]}.`)) return nothing
-  const { cacheDirectory } = await import('../dist/lab/programs/binaries.js')
-  const place = join(cacheDirectory(), `node-${otherNode}`)
-  const name = `node-${process.platform}-${process.arch}`
-  const node = join(place, 'node_modules', name, 'bin', 'node')
-  if (!existsSync(node)) {
-    say(`Fetching Node ${otherNode} …`)
-    mkdirSync(place, { recursive: true })
-    const quietly = ['--loglevel=error', '--no-audit', '--no-fund']
-    const code = await run('npm', [
-      'install',
-      '--prefix',
-      place,
-      '--no-save',
-      ...quietly,
-      `${name}@${otherNode}`,
-    ])
-    if (code !== 0) return { ...nothing, skipped: 1 }
-  }
-  say(`The pure suites on Node ${otherNode}`)
-  return jest(`node-${otherNode}`, ['--maxWorkers=2', ...pureSuites], { ...options, node })
+  return [{ passed: code === 0 ? 1 : 0, failed: code === 0 ? 0 : 1, skipped: 0 }]
 }
 
 try {

@@ -2,14 +2,15 @@
 const { default: Sequencer } = require('@jest/test-sequencer')
 
 const longest = [
-  'test/chat/',
+  'test/procedures/',
   'test/hosts/',
+  'test/chat/',
   'test/process/continuous.',
   'test/odd/sample.',
+  'test/process/open-runs.',
   'test/process/report.',
   'test/process/cuts.',
   'cli/demo.',
-  'test/process/worker-crash.',
   'test/process/decisions.',
   'test/process/guards.',
   'test/process/rollback.',

@@ -9,7 +9,7 @@ import { html, markupText } from './markup.ts'
 import type { Report } from './model.ts'
 import { oneLine, shortened, visible } from './visible.ts'
 
-/** test/audit-pages.test.ts checks the same report in a real browser. */
+/** test/audit-pages.full.test.ts checks the same report in a real browser. */
 function hostileReport(): Report {
   const builder = reportBuilder()
   for (const event of hostileRun()) builder.add(event)

@@ -4,12 +4,12 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { NextStep } from '../../activities/etcd/maintenance/survey-view.ts'
 import { followAdvice, followUntilHealthy } from '../support/follow-advice.ts'
 import { untilSound } from '../support/membership.ts'
+import { until } from '../support/until.ts'
 import {
   inventoryText,
   leaderNow,
   membersNow,
   startWorld,
-  until,
   whoIsWhere,
   withClient,
   type World,

@@ -2,7 +2,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { openChannel } from '../../activities/etcd/client/channel.ts'
 import { fill } from '../../lab/writer.ts'
 import { lostRevisions, writingThroughout } from '../support/recovery.ts'
-import { startRun, startWorld, until, withClient, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { startRun, startWorld, withClient, type World } from '../support/world.ts'
 import { untilSound } from '../support/membership.ts'
 
 /** A CORRUPT alarm of a member that was removed by hand. etcd keeps the alarm and refuses all writes. */

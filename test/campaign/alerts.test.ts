@@ -12,7 +12,8 @@ import { type Bot, botOf, type ChatWorld, heardFrom, idsOf, startChatWorld } fro
 import { alertsToken, firing, resolved, startReceiver, type TestReceiver } from '../support/alerts.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { type MonitoringServer, startAlertmanager, startPrometheus } from '../support/prometheus.ts'
-import { membersNow, runWithId, startRun, until, withClient } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { membersNow, runWithId, startRun, withClient } from '../support/world.ts'
 
 /**
  * From a fault to a healthy cluster, with Prometheus, two Alertmanagers and a Synapse with its default rate limits. The

@@ -1,14 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { begun } from '../hosts/decisions.ts'
-import {
-  leaderNow,
-  membersNow,
-  startRun,
-  startWorld,
-  until,
-  whoIsWhere,
-  type World,
-} from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { leaderNow, membersNow, startRun, startWorld, whoIsWhere, type World } from '../support/world.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
 /** Learners that were added but never promoted. etcd-inspect advises etcd-finish-join, which removes or promotes them. */

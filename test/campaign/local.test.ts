@@ -12,12 +12,12 @@ import {
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
+import { until } from '../support/until.ts'
 import {
   jobsOf,
   membersNow,
   startRun,
   startWorld,
-  until,
   whileWriting,
   whoIsWhere,
   type World,

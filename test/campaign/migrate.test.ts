@@ -10,7 +10,7 @@ import {
 } from '../support/world.ts'
 
 /**
- * etcd-migrate-node on the process lab while a client writes. test/process/cuts.test.ts runs it with etcd 3.6, and
+ * etcd-migrate-node on the process lab while a client writes. test/process/cuts.full.test.ts runs it with etcd 3.6, and
  * test/campaign/hosts/migrate.test.ts with 3.7.
  */
 describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {

@@ -46,10 +46,10 @@ jest.mock('../../lab/lab-inventory.ts', (): typeof labInventory => {
 })
 
 describe.each([
-  'activities/host/ssh/job',
-  'activities/host/ssh/streams',
-  'activities/host/ssh/own-host',
-  'activities/host/copy/copy',
-  'test/process/cuts',
-  'test/process/worker-crash',
+  'activities/host/ssh/job.full',
+  'activities/host/ssh/streams.full',
+  'activities/host/ssh/own-host.full',
+  'activities/host/copy/copy.full',
+  'test/process/cuts.full',
+  'test/procedures/move',
 ])('over OpenSSH: %s', (file) => void jest.requireActual(`../../${file}.test.ts`))

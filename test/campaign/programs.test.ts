@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { createBinaryFinder, type EtcdBinaries } from '../../lab/programs/binaries.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
-import { until } from '../support/world.ts'
+import { until } from '../support/until.ts'
 
 jest.setTimeout(240_000)
 

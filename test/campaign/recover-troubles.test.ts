@@ -14,7 +14,8 @@ import { fill } from '../../lab/writer.ts'
 import { approve } from '../hosts/decisions.ts'
 import { untilSound } from '../support/membership.ts'
 import { untilLeaderless } from '../support/recovery.ts'
-import { liveEndpoints, startRun, startWorld, until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { liveEndpoints, startRun, startWorld, type World } from '../support/world.ts'
 
 /** Recoveries of clusters that are set up or broken in unusual ways. */
 

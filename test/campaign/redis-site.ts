@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { parseDocument } from 'yaml'
 import { allocatePorts } from '../../lab/ports.ts'
-import { until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { type World } from '../support/world.ts'
 
 export const redisPassword = 'test-password-of-redis'
 

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
-import { startWorld, until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { startWorld, type World } from '../support/world.ts'
 import { redisPassword, type RedisSite, startRedis } from './redis-site.ts'
 
 jest.setTimeout(300_000)

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { fill, startWriter } from '../../lab/writer.ts'
 import { lostRevisions, revisionsAbove, untilLeaderless } from '../support/recovery.ts'
+import { until } from '../support/until.ts'
 import {
   filesOnHosts,
   footprint,
@@ -13,7 +14,6 @@ import {
   startRun,
   startWorld,
   textOf,
-  until,
   type World,
 } from '../support/world.ts'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'

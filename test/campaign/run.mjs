@@ -1,23 +1,18 @@
-// `npm run campaign`: runs all tests of which `npm test` runs samples. Continues an interrupted campaign.
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+// `npm run campaign`: runs all tests of which CI runs samples. Continues an interrupted campaign.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { makeReady } from '../../cli/setup.mjs'
 import { jest, root, tallyText, total } from '../jest.mjs'
 import { keepFilesInMemory } from '../memory.mjs'
-import {
-  provide,
-  provideForDeploying,
-  provideKubernetes,
-  provideObjectStore,
-  providePrometheus,
-  provideRedis,
-} from '../provide.mjs'
+import { provideForCampaign } from '../provide.mjs'
+import { testFiles, tierOf } from '../tiers.mjs'
+import { otherNode } from '../versions.mjs'
 
 const help = `npm run campaign -- [--minutes N] [--seed S] [--only PATTERN]
 
-Runs all tests of which \`npm test\` runs samples: kills of the worker at every step of every runbook, all faults, all
+Runs all tests of which CI runs samples: kills of the worker at every step of every runbook, all faults, all
 versions of etcd with their upgrades and downgrades, and all service managers. It takes hours. The results are in
 .quorate/campaign.json. An interrupted campaign continues there, and a complete one starts again.
 
@@ -31,11 +26,13 @@ cases by number or by their entries: QUORATE_ODD='7 20-30 mount-point,host-off,r
 
 /** Two test files run at a time on two processors, because they wait half of the time. */
 const atOnce = 2
+/** The part that runs all unit tests on a second version of Node. */
+const onOtherNode = 'unit-tests-on-other-node'
 const kept = join(root, '.quorate/campaign.json')
 const say = (line) => process.stderr.write(`${line}\n`)
 
 async function main(options) {
-  const parts = partsOf(root)
+  const parts = [...partsOf(), onOtherNode]
   const known = read()
   const seed = options.seed ?? known.seed ?? Date.now() % 1_000_000
   const over = known.seed !== seed || parts.every((part) => known.done[part] !== undefined)
@@ -47,16 +44,12 @@ async function main(options) {
 
   keepFilesInMemory(say)
   await makeReady(root, say)
-  const browser = await provide(['3.6', '3.5', '3.7', '3.4'], say)
-  await provideKubernetes(say)
-  await provideRedis(say)
-  await provideObjectStore('garage', say)
-  await provideForDeploying(say)
-  await providePrometheus(say)
   const environment = {
-    ...{ QUORATE_CAMPAIGN: '1', QUORATE_SEED: String(seed) },
-    ...(browser ? { QUORATE_CHROMIUM: browser } : {}),
+    ...(await provideForCampaign(say)),
+    QUORATE_CAMPAIGN: '1',
+    QUORATE_SEED: String(seed),
   }
+  const { cacheDirectory } = await import('../../dist/lab/programs/binaries.js')
   const beganMs = Date.now()
   const minutes = () => (Date.now() - beganMs) / 60_000
   say(`Seed ${seed}: ${chosen.length} of ${parts.length} parts to do.`)
@@ -67,8 +60,10 @@ async function main(options) {
       const part = waiting.shift()
       say(`[${++begun}/${chosen.length}, ${minutes().toFixed(0)} min] ${part} …`)
       const [path, cases] = part.split('#')
-      const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', path], {
+      const files = part === onOtherNode ? testFiles().filter((file) => tierOf(file) === 'unit') : [path]
+      const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', ...files], {
         say,
+        ...(part === onOtherNode && { node: otherNode(cacheDirectory()).program }),
         environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
       })
       campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
@@ -81,19 +76,12 @@ async function main(options) {
 }
 
 /** Returns the test files in test/campaign, and the others that run samples or make random choices. */
-function partsOf(directory) {
-  const folders = readdirSync(directory, { withFileTypes: true }).filter(
-    (entry) => entry.isDirectory() && !/^\.|^(node_modules|dist)$/.test(entry.name),
-  )
-  return folders
-    .flatMap(({ name }) =>
-      readdirSync(join(directory, name), { recursive: true }).map((path) => join(name, path)),
-    )
-    .filter((path) => path.endsWith('.test.ts'))
+function partsOf() {
+  return testFiles()
     .filter(
       (path) =>
-        path.startsWith('test/campaign/') ||
-        /from '\S*\/(breadth|properties)\.ts'/.test(readFileSync(join(directory, path), 'utf8')),
+        tierOf(path) === 'campaign' ||
+        /from '\S*\/(breadth|properties)\.ts'/.test(readFileSync(join(root, path), 'utf8')),
     )
     .toSorted(
       (left, right) => right.includes('campaign') - left.includes('campaign') || (left < right ? -1 : 1),

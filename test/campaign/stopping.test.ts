@@ -5,12 +5,12 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { logLines, pageOf } from '../support/watched-worker.ts'
+import { until } from '../support/until.ts'
 import {
   inventoryText,
   liveEndpoints,
   startRun,
   startWorld,
-  until,
   whoIsWhere,
   type World,
 } from '../support/world.ts'

@@ -3,7 +3,8 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { approve } from '../hosts/decisions.ts'
 import { untilSound } from '../support/membership.ts'
-import { membersNow, startRun, startWorld, until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { membersNow, startRun, startWorld, type World } from '../support/world.ts'
 
 /** The cures for members that answer wrongly or not at all, from the command to a sound cluster. */
 

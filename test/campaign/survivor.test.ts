@@ -3,7 +3,8 @@ import { parse } from 'yaml'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { fill, startWriter } from '../../lab/writer.ts'
 import { lostRevisions, untilLeaderless } from '../support/recovery.ts'
-import { inventoryText, membersNow, startRun, startWorld, until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { inventoryText, membersNow, startRun, startWorld, type World } from '../support/world.ts'
 import { approve, failureMessage } from '../hosts/decisions.ts'
 
 /**

@@ -4,7 +4,8 @@ import { join, resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { readUp } from '../../cli/home.ts'
 import { quorateProcess } from '../support/cli-process.ts'
-import { serverProcess, until } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { serverProcess } from '../support/world.ts'
 
 test('`quorate up --chat` has a bot that two people talk to, and its runs outlast a restart', async () => {
   const home = mkdtempSync(join(tmpdir(), 'quorate-up-chat-'))

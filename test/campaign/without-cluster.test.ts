@@ -6,7 +6,8 @@ import { parseDocument } from 'yaml'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { quorate } from '../support/command.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
-import { startRun, startWorld, until, type World } from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { startRun, startWorld, type World } from '../support/world.ts'
 
 jest.setTimeout(240_000)
 

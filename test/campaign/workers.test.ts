@@ -10,14 +10,8 @@ import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { findTemporalServer } from '../../lab/programs/temporal-server-programs.ts'
 import { startTemporalOnPostgres, type TemporalOnPostgres } from '../../lab/temporal-postgres.ts'
 import { quorateProcess } from '../support/cli-process.ts'
-import {
-  membersNow,
-  runWithId,
-  type ServerProcess,
-  until,
-  whileWriting,
-  workerProcess,
-} from '../support/world.ts'
+import { until } from '../support/until.ts'
+import { membersNow, runWithId, type ServerProcess, whileWriting, workerProcess } from '../support/world.ts'
 
 jest.setTimeout(600_000)
 

@@ -2,7 +2,7 @@ import { readTextSync } from '../../activities/common/text-file.ts'
 import type { FormValues, ChatEvent, Platform } from '../../chatops/core/platform.ts'
 import { slackPlatform } from '../../chatops/slack/platform.ts'
 import { readSlackSettings } from '../../chatops/slack/settings.ts'
-import { until } from '../support/world.ts'
+import { until } from '../support/until.ts'
 import { appToken, botToken, type SlackWorld } from './slack-world.ts'
 
 /** The Slack platform of the gateway, without the rest of it. It records what it hears. */

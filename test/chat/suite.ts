@@ -6,7 +6,8 @@ import { openChatStore } from '../../chatops/core/store.ts'
 import { readEvidence } from '../../client/evidence.ts'
 import { describeRun, listRuns } from '../../client/run.ts'
 import { campaignTest } from '../support/breadth.ts'
-import { membersNow, onceAnswered, startRun, until, whileWriting, whoIsWhere } from '../support/world.ts'
+import { eventually, until } from '../support/until.ts'
+import { membersNow, startRun, whileWriting, whoIsWhere } from '../support/world.ts'
 import { firing, startReceiver } from '../support/alerts.ts'
 import type { BotMessage, Person, Stage } from './stage.ts'
 import { askOnly, type Bot, botOf, type ChatWorld, heardFrom, idsOf } from './world.ts'
@@ -216,7 +217,7 @@ export function chatSuite(
       await grace?.choose(question.id, 'approve')
       expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
       // A busy worker may not answer the first query about a run that has ended.
-      const evidence = await onceAnswered('the evidence of the run', async () => {
+      const evidence = await eventually(async () => {
         const answer = await readEvidence(worldOf().connection, run)
         if (!answer) throw new Error('no answer')
         return answer

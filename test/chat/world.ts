@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { openSigningKey } from '../../client/signing.ts'
+import { until } from '../support/until.ts'
 import {
   type ServerProcess,
   serverProcess,
   startWorld,
-  until,
   type World,
   type WorldOptions,
 } from '../support/world.ts'
@@ -116,11 +116,11 @@ export interface Bot extends ServerProcess {
 }
 
 /** Returns the process `quorate chatops PLATFORM`. */
-export function botOf(world: ChatWorld, { platform, settings }: Stage): Bot {
+export function botOf(world: ChatWorld, { platform, settings }: Stage, checkout = root): Bot {
   const logFile = join(world.directory, `${platform}.log`)
   const bot = serverProcess({
     what: 'gateway',
-    command: [join(root, 'cli/bootstrap.mjs'), 'chatops', platform],
+    command: [join(checkout, 'cli/bootstrap.mjs'), 'chatops', platform],
     environment: { ...world.environment, ...settings, QUORATE_KEY: world.keyOf('gateway') },
     logFile,
     ready: /Ready/,

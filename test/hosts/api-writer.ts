@@ -3,7 +3,7 @@ import { apiServerPort } from '../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../lab/hosts/names.ts'
 import { createKubernetesClient } from '../../lab/kubernetes-client.ts'
 import { startWriter, type Writer } from '../../lab/writer.ts'
-import { until } from '../support/world.ts'
+import { until } from '../support/until.ts'
 
 /**
  * Starts a client that writes ConfigMaps through the API servers of these hosts, by default of all that had one when the lab

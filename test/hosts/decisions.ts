@@ -1,15 +1,16 @@
 import { ApplicationFailure, WorkflowFailedError } from '@temporalio/client'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import { growingHistory } from '../support/growing.ts'
-import { type Started, until } from '../support/world.ts'
+import { patienceMs, until } from '../support/until.ts'
+import { type Started, statusOf } from '../support/world.ts'
 
 const ended: ReadonlySet<string> = new Set(['done', 'failed', 'rolledBack', 'aborted', 'cancelled'])
 
 /** Waits until a run waits for a person, and returns what it waits for. Throws if the run ends first. */
-export async function waitingOf(run: Started, timeoutMs = 120_000): Promise<Waiting> {
+export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<Waiting> {
   let waiting: Waiting | undefined
   const isWaiting = async (): Promise<boolean> => {
-    const { view } = await run.status()
+    const { view } = await statusOf(run)
     waiting = view.waiting
     if (ended.has(view.phase)) throw await failureOf(run.handle)
     return waiting !== undefined
@@ -28,11 +29,11 @@ export async function approve(run: Started): Promise<string> {
 }
 
 /** Waits until a step has begun. `step` is its path as in `status`, `members[etcd-1]/stop`, or the end of the path. */
-export async function begun(run: Started, step: string, timeoutMs = 120_000): Promise<void> {
+export async function begun(run: Started, step: string, timeoutMs = patienceMs): Promise<void> {
   for await (const events of growingHistory(run.handle, timeoutMs)) {
     // The status changes only when a workflow task completes.
     if (!events.some((event) => event.workflowTaskCompletedEventAttributes)) continue
-    const { view } = await run.status()
+    const { view } = await statusOf(run)
     if (view.waiting !== undefined)
       throw new Error(`The run waits before ${step}: ${view.waiting.failure.message}`)
     if (view.steps.some((each) => each.step.endsWith(step) && each.status !== 'pending')) return

@@ -41,7 +41,7 @@ export interface HostsWorldOptions extends Omit<HostsLabOptions, 'directory' | '
 }
 
 /**
- * `describe` for tests that need a hosts lab. They are skipped if this machine cannot run one; `npm test` prints why.
+ * `describe` for tests that need a hosts lab. They are skipped if this machine cannot run one; `npm run test:full` prints why.
  * With `CI=true` they are never skipped, so a missing package fails them.
  */
 export const describeOnHosts: (name: string, tests: () => void) => void = canHaveHosts()

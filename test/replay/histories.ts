@@ -1,4 +1,4 @@
-import { until } from '../support/world.ts'
+import { until } from '../support/until.ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'

@@ -20,6 +20,7 @@ import { notifyChannels } from '../../worker/notify.ts'
 import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, RunMemo, RunStatus } from '../../workflows/contract/run-api.ts'
 import type { ClusterSnapshot, Durations, Preview } from '../../workflows/contract/plan.ts'
 import type { ActionRequest, MonitorRequest } from '../../workflows/contract/ports.ts'
+import { eventually, patienceMs } from '../support/until.ts'
 
 /** A Temporal server and a worker with the workflows of Quorate and simulated actions, for one test file. */
 export interface TemporalWorld {
@@ -257,11 +258,11 @@ export async function untilStatus(
   handle: WorkflowHandle,
   what: string,
   holds: (status: RunStatus) => boolean,
-  timeoutMs = 40_000,
+  timeoutMs = patienceMs,
 ): Promise<RunStatus> {
   const deadline = Date.now() + timeoutMs
   for (;;) {
-    const status = await statusOf(handle)
+    const status = await eventually(() => statusOf(handle))
     if (holds(status)) return status
     if (Date.now() > deadline) throw new Error(`Waited ${timeoutMs} ms for ${what}: ${JSON.stringify(status.view)}`)
     await sleep(20)

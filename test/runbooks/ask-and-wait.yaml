@@ -2,7 +2,7 @@
 runbook: 1
 name: ask-and-wait
 title: Ask a person, then see that all members are well
-description: For test/process/ui.test.ts.
+description: For test/process/ui.full.test.ts.
 
 inputs:
   cluster: { type: cluster, description: The cluster }

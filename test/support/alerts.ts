@@ -29,12 +29,15 @@ export interface TestReceiver extends ServerProcess {
 }
 
 /** Starts `quorate alerts`. */
-export async function startReceiver(world: Pick<World, 'environment' | 'directory'>): Promise<TestReceiver> {
+export async function startReceiver(
+  world: Pick<World, 'environment' | 'directory'>,
+  checkout = resolve(__dirname, '../..'),
+): Promise<TestReceiver> {
   const { ports, release } = await allocatePorts(1)
   const [address, logFile] = [`127.0.0.1:${ports[0]}`, join(world.directory, 'alerts.log')]
   const receiver = serverProcess({
     what: 'receiver',
-    command: [resolve(__dirname, '../../cli/bootstrap.mjs'), 'alerts', '--listen', address],
+    command: [join(checkout, 'cli/bootstrap.mjs'), 'alerts', '--listen', address],
     environment: { ...world.environment, QUORATE_ALERTS_TOKEN: alertsToken },
     logFile,
     ready: /Send alerts to/,

@@ -1,12 +1,12 @@
 import { test } from '@jest/globals'
 
-/** True in `npm run campaign`, which runs every test; `npm test` runs samples of the long tables. */
+/** True in `npm run campaign`, which runs every test; CI runs samples of the long tables. */
 export const inCampaign = process.env['QUORATE_CAMPAIGN'] === '1'
 
-/** Seed of all random choices: fixed in `npm test`, new for each campaign. */
+/** Seed of all random choices: fixed in CI, new for each campaign. */
 export const seed = Number(process.env['QUORATE_SEED'] ?? 1)
 
-/** Returns all rows of a test table in a campaign, and the first `count` in `npm test`. */
+/** Returns all rows of a test table in a campaign, and the first `count` in CI. */
 export const sampled = <const Row>(rows: readonly Row[], count = 1): readonly Row[] =>
   inCampaign ? rows : rows.slice(0, count)
 

@@ -5,7 +5,7 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 /** The directory of the screenshots. */
 const artefacts = resolve(__dirname, '../..', 'test-artefacts')
 
-/** The path of Chromium, set by `npm test`. Undefined if there is none. */
+/** The path of Chromium, set by `npm run test:full`. Undefined if there is none. */
 export const browserPath = process.env['QUORATE_CHROMIUM']
 
 /** Starts Chromium without a window and without network requests of its own. */

@@ -1,5 +1,6 @@
 import { WorkflowFailedError } from '@temporalio/client'
-import { type Started, until } from './world.ts'
+import { until } from './until.ts'
+import { type Started, statusOf } from './world.ts'
 
 /** Returns `done`, or why the run failed. Approves what the run asks, and aborts it if it waits for anything else. */
 export async function endOf(run: Started): Promise<string> {
@@ -12,7 +13,7 @@ export async function endOf(run: Started): Promise<string> {
   await until(
     'the run to end',
     async () => {
-      const waiting = end === undefined ? (await run.status()).view.waiting : undefined
+      const waiting = end === undefined ? (await statusOf(run)).view.waiting : undefined
       if (waiting?.approval) await run.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
       else if (waiting) {
         await run.handle.executeUpdate('abort', { args: [{ by: 'ada' }] })

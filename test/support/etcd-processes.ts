@@ -15,6 +15,7 @@ import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { allocatePorts } from '../../lab/ports.ts'
 import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
+import { eventually } from './until.ts'
 
 /** A cluster of etcd processes on loopback. The hosts and members are called `a`, `b`, `c` … */
 export interface EtcdProcesses {
@@ -208,26 +209,13 @@ function untilStopped(pid: number): void {
   }
 }
 
-/** Repeats `check` until it does not throw. After `timeoutMs`, throws its last error. */
-export async function eventually<Value>(check: () => Promise<Value>, timeoutMs = 20_000): Promise<Value> {
-  const until = Date.now() + timeoutMs
-  for (;;) {
-    try {
-      return await check()
-    } catch (error) {
-      if (Date.now() > until) throw error
-      await new Promise((resolve) => setTimeout(resolve, 50))
-    }
-  }
-}
-
 async function everyMemberServes(cluster: Cluster): Promise<void> {
   const pool = createEtcdPool()
   try {
-    const hosts = Object.values(cluster.members)
-    await Promise.all(
-      hosts.map((host) => eventually(() => pool.cluster(cluster).endpoint(host).readThroughQuorum())),
-    )
+    // On a busy machine, every read can take longer than the two seconds that a call has by default.
+    const read = (host: string) =>
+      pool.cluster(cluster).endpoint(host).readThroughQuorum({ timeoutMs: 15_000 })
+    await Promise.all(Object.values(cluster.members).map((host) => eventually(() => read(host))))
   } finally {
     pool.close()
   }

@@ -57,6 +57,8 @@ export function actionRunner(environment: Environment) {
 
 export async function startLabActions(options: {
   readonly minor?: EtcdMinor
+  /** The name of the cluster. `act` works only with the default, `demo`. */
+  readonly cluster?: string
   readonly members?: number
   readonly spares?: number
   /** Additional variables for the members, such as `ETCD_QUOTA_BACKEND_BYTES`. */
@@ -77,6 +79,7 @@ export async function startLabActions(options: {
   const lab = await startProcessLab({
     directory: join(root, 'lab'),
     programs,
+    cluster: options.cluster ?? 'demo',
     members,
     spares,
     environment: variables,

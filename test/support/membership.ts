@@ -1,5 +1,6 @@
 import type { ListedMember } from '../../lab/etcd-client.ts'
-import { type ClusterAccess, type MemberNow, membersNow, onceAnswered, until, withClient } from './world.ts'
+import { eventually, patienceMs, until } from './until.ts'
+import { type ClusterAccess, type MemberNow, membersNow, withClient } from './world.ts'
 
 /** The state of a cluster. `leaders` and `hashes` contain each value once: a sound cluster has one of each. */
 export interface ClusterNow {
@@ -16,7 +17,7 @@ export interface ClusterNow {
 
 export async function clusterNow(world: ClusterAccess): Promise<ClusterNow> {
   const members = await membersNow(world)
-  const { listed, alarms } = await onceAnswered('the membership', () =>
+  const { listed, alarms } = await eventually(() =>
     withClient(world, async (client) => ({ listed: await client.members(), alarms: await client.alarms() })),
   )
   return {
@@ -36,7 +37,7 @@ export async function clusterNow(world: ClusterAccess): Promise<ClusterNow> {
 export async function untilSound(
   world: ClusterAccess,
   expected: number | readonly string[],
-  timeoutMs = 60_000,
+  timeoutMs = patienceMs,
 ): Promise<ClusterNow> {
   let now: ClusterNow | undefined
   const size = typeof expected === 'number' ? expected : expected.length

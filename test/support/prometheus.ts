@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from './world.ts'
+import { until } from './until.ts'
 
 export interface MonitoringServer {
   readonly url: string

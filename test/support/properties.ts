@@ -3,7 +3,7 @@ import { inCampaign, seed } from './breadth.ts'
 
 fc.configureGlobal({ seed })
 
-/** Returns the number of runs of a long property: `count` in a campaign, a third of it in `npm test`. */
+/** Returns the number of runs of a long property: `count` in a campaign, a third of it in CI. */
 export const draws = (count: number): number => (inCampaign ? count : Math.ceil(count / 3))
 
 export { fc }

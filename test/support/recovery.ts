@@ -1,6 +1,7 @@
 import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { startWriter, type Writer } from '../../lab/writer.ts'
-import { type ClusterAccess, liveEndpoints, until, verified } from './world.ts'
+import { eventually, patienceMs, until } from './until.ts'
+import { type ClusterAccess, liveEndpoints, verified } from './world.ts'
 
 /** Waits until no member has a leader. A member notices the loss of the quorum only after its election timeout. */
 export function untilLeaderless(world: ClusterAccess): Promise<void> {
@@ -17,7 +18,7 @@ export function untilLeaderless(world: ClusterAccess): Promise<void> {
     )
     return leaders.every((leader) => leader === '0')
   }
-  return until('no member to have a leader', leaderless, 60_000, 100)
+  return until('no member to have a leader', () => eventually(leaderless), patienceMs, 100)
 }
 
 /** Returns the revisions of the acknowledged writes that are lost, in order. */

@@ -1,7 +1,8 @@
 import { catalogue } from '../../activities/catalogue.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { growingHistory } from './growing.ts'
-import { type Started, until } from './world.ts'
+import { until } from './until.ts'
+import { type Started } from './world.ts'
 
 /** Returns a line for each job of a run on the hosts. That of a job that has not ended ends with `runs`. */
 type Jobs = (runKey: string) => readonly string[] | Promise<readonly string[]>

@@ -2,17 +2,17 @@ import { expect } from '@jest/globals'
 import type { Report } from '../../audit/report/model.ts'
 import type { WriterFigures } from '../../lab/writer.ts'
 import { quorateProcess } from './cli-process.ts'
-import { until } from './world.ts'
+import { eventually } from './until.ts'
 
 /** Returns the report on a run once its end is on record, as `quorate audit report` prints it. */
-export async function reportOn(environment: Readonly<Record<string, string>>, run: string): Promise<Report> {
-  let report: Report | undefined
-  await until(`the end of ${run} to be on record`, async () => {
-    report = JSON.parse((await quorateProcess(['audit', 'report', run, '--json'], environment)).out)
-    return (report?.answer.outcome ?? 'open') !== 'open'
+export const reportOn = (environment: Readonly<Record<string, string>>, run: string): Promise<Report> =>
+  eventually(async () => {
+    const { out, err } = await quorateProcess(['audit', 'report', run, '--json'], environment)
+    const report: Report | undefined = out === '' ? undefined : JSON.parse(out)
+    if (report === undefined || report.answer.outcome === 'open')
+      throw new Error(`The end of ${run} is not in the audit log. ${err}`)
+    return report
   })
-  return report as Report
-}
 
 /** A client notices a change only with its next request, and waits for a dead member until its timeout. */
 export const clientLagMs = 2500

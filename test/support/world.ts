@@ -8,11 +8,13 @@ import { parse } from 'yaml'
 import { type TemporalConnection, openConnection } from '../../client/connection.ts'
 import { bracketed } from '../../dsl/util/address.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
+import { endWithParent } from '../../lab/end-with-parent.ts'
 import { createEtcdClient, type EtcdClient, type EtcdTls } from '../../lab/etcd-client.ts'
 import { type Lab, startProcessLab } from '../../lab/process.ts'
 import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import { fill, startWriter, type Writer } from '../../lab/writer.ts'
 import type { RunMemo, RunResult, RunStatus } from '../../workflows/contract/run-api.ts'
+import { eventually, until } from './until.ts'
 
 const root = resolve(__dirname, '../..')
 
@@ -44,6 +46,9 @@ export interface WorldOptions {
   readonly version?: EtcdMinor
   readonly spares?: number
   readonly members?: number
+  /** The names of additional clusters with one member each. */
+  readonly singles?: readonly string[]
+  readonly worker?: OtherVersion
   /** Bytes that are written into the database at the start, so that a copy takes longer. */
   readonly ballastBytes?: number
   /** Additional environment variables of etcd. */
@@ -68,6 +73,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       programs: etcd,
       members,
       spares,
+      singles: options.singles ?? [],
       environment: options.etcdSettings ?? {},
     })
     closers.push(() => lab.stop())
@@ -86,7 +92,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       QUORATE_TEMPORAL_UI: temporal.uiUrl,
       ...settings,
     }
-    const worker = workerProcess(environment, directory)
+    const worker = workerProcess(environment, directory, options.worker)
     await worker.start()
     closers.push(() => worker.stop())
     const connection = await openConnection({ environment: { ...process.env, ...environment } })
@@ -130,6 +136,9 @@ export function runWithId({ client }: Pick<TemporalConnection, 'client'>, id: st
   }
 }
 
+/** Asks a run for its status until a worker answers. A query times out while its worker is busy or starts. */
+export const statusOf = (run: Started): Promise<RunStatus> => eventually(() => run.status())
+
 /** Waits for the result of a run. Throws with the run's question if the run waits for a person. */
 async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResult> {
   const ended = new AbortController()
@@ -164,14 +173,22 @@ export interface ServerProcess {
   stop(): Promise<void>
 }
 
+/** Another build of Quorate than this clone's, or another Node than that of the tests. */
+export interface OtherVersion {
+  readonly checkout?: string
+  readonly node?: string
+}
+
 /** Returns the built worker. It logs to `worker.log` in `directory`. */
 export const workerProcess = (
   environment: Readonly<Record<string, string>>,
   directory: string,
+  { checkout = root, node }: OtherVersion = {},
 ): ServerProcess =>
   serverProcess({
     what: 'worker',
-    command: [join(root, 'dist/service/main.js')],
+    node,
+    command: [join(checkout, 'dist/service/main.js')],
     // The lab ends with its worker, so a member that a test has left down need not come back.
     environment: { QUORATE_STOP_WAIT: '0s', ...environment },
     logFile: join(directory, 'worker.log'),
@@ -180,6 +197,7 @@ export const workerProcess = (
 
 interface ServerOptions {
   readonly what: string
+  readonly node?: string | undefined
   /** The script for Node and its arguments. */
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
@@ -187,7 +205,8 @@ interface ServerOptions {
   readonly ready: RegExp
 }
 
-export function serverProcess({ what, command, environment, logFile, ready }: ServerOptions): ServerProcess {
+export function serverProcess(options: ServerOptions): ServerProcess {
+  const { what, node = process.execPath, command, environment, logFile, ready } = options
   let child: ChildProcess | undefined
   const log = createWriteStream(logFile, { flags: 'a' })
   const end = async (signal: NodeJS.Signals): Promise<void> => {
@@ -196,15 +215,16 @@ export function serverProcess({ what, command, environment, logFile, ready }: Se
     if (ending === undefined) return
     const hasEnded = (): boolean => ending.exitCode !== null || ending.signalCode !== null
     if (!hasEnded()) ending.kill(signal)
-    await until(`the ${what} to end after ${signal}`, hasEnded, 60_000)
+    await until(`the ${what} to end after ${signal}`, hasEnded)
   }
   return {
     async start(settings = {}) {
-      const starting = spawn(process.execPath, command, {
+      const starting = spawn(node, command, {
         env: { ...process.env, ...environment, ...settings },
         stdio: ['ignore', 'pipe', 'pipe'],
       })
       child = starting
+      starting.once('exit', endWithParent(starting.pid ?? 0))
       let output = ''
       const read = (chunk: Buffer): void => {
         output += chunk.toString()
@@ -223,25 +243,6 @@ export function serverProcess({ what, command, environment, logFile, ready }: Se
   }
 }
 
-/**
- * Polls until `holds` returns true. Throws after `timeoutMs` with `what` in the message. Without `everyMs`, the pause is
- * four times as long as the last poll, and at most 500 ms.
- */
-export async function until(
-  what: string,
-  holds: () => boolean | Promise<boolean>,
-  timeoutMs = 120_000,
-  everyMs?: number,
-): Promise<void> {
-  const deadline = Date.now() + timeoutMs
-  for (;;) {
-    const pollMs = Date.now()
-    if (await holds()) return
-    if (Date.now() > deadline) throw new Error(`Waited ${timeoutMs} ms for ${what}.`)
-    await sleep(everyMs ?? Math.max(10, Math.min(4 * (Date.now() - pollMs), 500)))
-  }
-}
-
 /** The access to a cluster. */
 export interface ClusterAccess {
   /** `HOST:PORT` of all members, and of hosts that can get one. */
@@ -254,7 +255,7 @@ export async function withClient<Value>(
   world: ClusterAccess,
   use: (client: EtcdClient) => Promise<Value>,
 ): Promise<Value> {
-  const [endpoint = ''] = await liveEndpoints(world)
+  const [endpoint = ''] = await onceLive(world)
   const client = createEtcdClient(endpoint, world.tls)
   try {
     return await use(client)
@@ -292,7 +293,7 @@ export async function whileWriting<Result>(
   rate: WriteRate = fewWrites,
 ) {
   const { endpoints, tls } = world
-  await fill(await liveEndpoints(world), 500, 'fill/', tls)
+  await fill(await onceLive(world), 500, 'fill/', tls)
   const prefix = `writer-${Date.now()}/`
   const writer = startWriter({ ...rate, endpoints, prefix, ...(tls && { tls }) })
   let result: Result
@@ -308,7 +309,7 @@ export async function whileWriting<Result>(
 
 /** Reads the writer's keys through the quorum, and returns which acknowledged ones are lost. */
 export const verified = (world: ClusterAccess, writer: Writer): ReturnType<Writer['verify']> =>
-  onceAnswered('the written keys to be read', async () => {
+  eventually(async () => {
     const [endpoint = ''] = await liveEndpoints(world)
     return writer.verify(endpoint)
   })
@@ -321,27 +322,7 @@ export interface MemberNow {
 }
 
 /** Returns the members that answer, with the hashes of their keys at one revision. Waits for the end of an election. */
-export const membersNow = (world: ClusterAccess): Promise<MemberNow[]> =>
-  onceAnswered('the members to answer', () => askMembers(world))
-
-/** Calls `ask` again while it throws, as members do during an election. Gives up after 30 s. */
-export async function onceAnswered<Answer>(what: string, ask: () => Promise<Answer>): Promise<Answer> {
-  let answer: { readonly is: Answer } | undefined
-  let reason: unknown
-  const isAnswered = async (): Promise<boolean> => {
-    try {
-      answer = { is: await ask() }
-    } catch (error) {
-      reason = error
-    }
-    return answer !== undefined
-  }
-  await until(what, isAnswered, 30_000, 100).catch((error: Error) => {
-    throw new Error(`${error.message} The last error was: ${String(reason)}`)
-  })
-  if (answer === undefined) throw new Error(`${what}: no answer`)
-  return answer.is
-}
+export const membersNow = (world: ClusterAccess): Promise<MemberNow[]> => eventually(() => askMembers(world))
 
 async function askMembers(world: ClusterAccess): Promise<MemberNow[]> {
   const clients = world.endpoints.map((endpoint) => createEtcdClient(endpoint, world.tls))
@@ -370,6 +351,14 @@ export async function liveEndpoints(world: ClusterAccess): Promise<string[]> {
     clients.forEach((client) => client.close())
   }
 }
+
+/** Waits until an endpoint answers, and returns all that do. */
+const onceLive = (world: ClusterAccess): Promise<string[]> =>
+  eventually(async () => {
+    const live = await liveEndpoints(world)
+    if (live.length === 0) throw new Error(`No member answers at ${world.endpoints.join(', ')}.`)
+    return live
+  })
 
 async function answering(clients: readonly EtcdClient[]): Promise<EtcdClient[]> {
   const answers = clients.map((client) =>
@@ -415,7 +404,7 @@ export const inventoryText = (world: WithLab): string => readFileSync(world.lab.
 
 /** Returns the name of the leader. Waits for the end of an election. */
 export const leaderNow = (world: ClusterAccess & WithLab): Promise<string> =>
-  onceAnswered('a leader', async () => {
+  eventually(async () => {
     const leading = (await askMembers(world)).find(({ memberId, leader }) => memberId === leader)
     const name = whoIsWhere(world).members.get(leading?.endpoint ?? '')
     if (name === undefined) throw new Error('no member that answers is the leader')

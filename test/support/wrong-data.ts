@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { leaderNow, membersNow, until, whoIsWhere, withClient, type World } from './world.ts'
+import { until } from './until.ts'
+import { leaderNow, membersNow, whoIsWhere, withClient, type World } from './world.ts'
 
 /**
  * Corrupts a value in the databases of some hosts, as a broken disk can. etcd does not notice it. Writes a new key with

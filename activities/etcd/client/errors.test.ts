@@ -59,7 +59,7 @@ test.each([
   expect(explainEtcd(words)).toMatch(meaning)
 })
 
-// Which of the two lines such a member logs depends on the first message that it gets (activities/etcd/restore/traps.test.ts).
+// Which of the two lines such a member logs depends on the first message that it gets (activities/etcd/restore/traps.full.test.ts).
 test.each([
   'panic: tocommit(9) is out of range [lastIndex(8)].',
   'cannot process message to mismatch member',

@@ -117,7 +117,7 @@ export function keyspaceOver(channel: Channel, change: SendChange, signal: Abort
       return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
     },
     async *list(range, revision) {
-      // From 3.7 on, etcd leaves out the leases together with the values. `test/process/changes.test.ts` shows it.
+      // From 3.7 on, etcd leaves out the leases together with the values. `test/process/changes.full.test.ts` shows it.
       const { version } = z.object({ version: z.string() }).parse(await read('Status', {}))
       const keysOnly = /^3\.[0-6]\./.test(version)
       const ask = (key: Buffer, limit: number) =>

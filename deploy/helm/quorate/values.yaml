@@ -2,7 +2,7 @@
 # So install this chart on another cluster than those in the inventory, and confirm that here.
 guardsOtherClusters: false
 
-# The image that you built from the Containerfile, such as registry.example.org/quorate:0.2.0.
+# The image that you built from the Containerfile, such as registry.example.org/quorate:0.3.0.
 image: ''
 # Such as [{ name: registry }].
 imagePullSecrets: []

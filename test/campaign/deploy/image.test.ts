@@ -7,7 +7,8 @@ import { packageRoot } from '../../../lab/layout.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
 import { packInto } from '../../support/package.ts'
-import { startWorld, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { startWorld } from '../../support/world.ts'
 
 jest.setTimeout(1_200_000)
 

@@ -12,7 +12,8 @@ import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { packageRoot } from '../../../lab/layout.ts'
 import { allocatePorts, isListening } from '../../../lab/ports.ts'
 import { quorateProcess } from '../../support/cli-process.ts'
-import { serverProcess, startWorld, until, type World } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { serverProcess, startWorld, type World } from '../../support/world.ts'
 
 jest.setTimeout(300_000)
 

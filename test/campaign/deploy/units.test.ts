@@ -8,7 +8,7 @@ import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
 import { install, packInto } from '../../support/package.ts'
-import { until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
 
 jest.setTimeout(900_000)
 

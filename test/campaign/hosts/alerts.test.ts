@@ -3,7 +3,8 @@ import { listRuns } from '../../../client/run.ts'
 import { waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { firing, startReceiver, type TestReceiver } from '../../support/alerts.ts'
-import { runWithId, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { runWithId } from '../../support/world.ts'
 
 describeOnHosts('an alert, with two of three hosts off', () => {
   let world: HostsWorld

@@ -9,7 +9,7 @@ import { serviceManager } from '../../../activities/etcd/managers/manager.ts'
 import type { AfterSteps, Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 import { type Acting, actingOn, withDemo } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 

@@ -115,7 +115,10 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       const suspended = suspendFirst(hosts, 'etcdctl.*snapshot save')
       const started = await run('etcd-backup')
       const source = await suspended
-      await sh(source, 'systemctl kill -s KILL etcd; systemctl stop etcd; kill -CONT $(pidof etcdctl)')
+      await sh(
+        source,
+        'systemctl kill -s KILL etcd; systemctl stop etcd; p=$(pidof etcdctl); kill -CONT $p; pkill -CONT -P $p',
+      )
       return { source, outputs: (await started.result()).outputs }
     })
     expect(lost).toEqual([])
@@ -130,7 +133,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
   }, 240_000)
 
   test('if the host of a drill dies, the run fails, and no file of the backup remains on that host', async () => {
-    const suspended = suspendFirst(['h5'], 'etcd.*--name[= ]drill')
+    const suspended = suspendFirst(['h5'], 'etcd --name drill')
     const started = await run('etcd-backup-drill', { host: 'h5' })
     await suspended
     expect(await sh('h5', 'find /var/lib/quorate/restore -name db')).not.toBe('')
@@ -144,11 +147,14 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
   }, 240_000)
 })
 
-/** Fails if no such process appears within 30 s, or if another host had one first. */
+/**
+ * Fails if no such process appears within 30 s, or if another host had one first. The children of the process are
+ * suspended first, because the one that paces its writes would continue it.
+ */
 const suspendScript = `
 for i in $(seq 3000); do
   [ ! -e /run/suspended ] || exit 1
-  p=$(pgrep -f '^[^ ]*/PROGRAM') && kill -STOP $p && break
+  p=$(pgrep -f '^[^ ]*/PROGRAM') && { pkill -STOP -P $p; kill -STOP $p; } && break
   sleep 0.01
 done
 [ -n "$p" ]`

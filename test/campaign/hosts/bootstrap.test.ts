@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
 import type { EtcdConfig } from '../../../dsl/inventory/inventory.ts'
-import { type Started, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Started } from '../../support/world.ts'
 import {
   bareHosts,
   bareMembers,

@@ -3,7 +3,8 @@ import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } f
 import { followUntilHealthy, nextStep } from '../../support/follow-advice.ts'
 import { untilSound } from '../../support/membership.ts'
 import { terminateAtNextChange } from '../../support/terminate.ts'
-import { putBallast, until, whileWriting } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { putBallast, whileWriting } from '../../support/world.ts'
 
 /** etcd-inspect reads from the journal why members died under systemd, and its advice brings them back. */
 describeOnHosts('the diagnosis', () => {

@@ -7,7 +7,7 @@ import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { loadInventory } from '../../../worker/inventory.ts'
 import { describeOnKubeadm, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 
 jest.setTimeout(120_000)
 

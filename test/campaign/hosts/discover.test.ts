@@ -10,7 +10,7 @@ import { loadInventory } from '../../../worker/inventory.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 
 jest.setTimeout(120_000)
 

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
-import { until, whileWriting } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { whileWriting } from '../../support/world.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
 import { quorateProcess } from '../../support/cli-process.ts'

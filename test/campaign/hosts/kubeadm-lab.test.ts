@@ -11,7 +11,7 @@ import type { Writer } from '../../../lab/writer.ts'
 import { startApiWriter } from '../../hosts/api-writer.ts'
 import { traces } from '../../hosts/traces.ts'
 import { describeOnKubeadm, shell, versionOf } from '../../hosts/world.ts'
-import { until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
 
 jest.setTimeout(400_000)
 

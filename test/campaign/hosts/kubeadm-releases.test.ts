@@ -8,7 +8,8 @@ import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { approve, failureMessage } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-import { type Inputs, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Inputs } from '../../support/world.ts'
 
 jest.setTimeout(600_000)
 

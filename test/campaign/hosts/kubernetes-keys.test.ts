@@ -6,7 +6,7 @@ import { readWholeTimes } from '../../../worker/continuous-backup.ts'
 import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { type ObjectStore, setBackup, startObjectStore } from '../../support/object-store.ts'
-import { onceAnswered, until } from '../../support/world.ts'
+import { eventually, until } from '../../support/until.ts'
 
 describeOnKubeadm('a control plane with a continuous backup', () => {
   let world: HostsWorld
@@ -87,7 +87,7 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     const restoring = await run('etcd-restore-to-time', { time, stable: '1s' })
     expect(await approve(restoring)).toContain('The control plane of Kubernetes stops')
     await restoring.result()
-    expect(await onceAnswered('the objects', uids)).toEqual(before)
+    expect(await eventually(uids)).toEqual(before)
     expect(await ask('GET', '/api/v1/namespaces/later')).toMatchObject({ code: 404 })
   }, 600_000)
 })

@@ -9,7 +9,8 @@ import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { moreWrites, revisionsAbove, untilLeaderless } from '../../support/recovery.ts'
 import { untilSound } from '../../support/membership.ts'
-import { textOf, until, whoIsWhere } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { textOf, whoIsWhere } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
 
 jest.setTimeout(900_000)

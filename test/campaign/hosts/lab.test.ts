@@ -11,7 +11,7 @@ import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { runningLabs, endLab, sweepDeadLabs } from '../../../lab/hosts/registry.ts'
 import { traces } from '../../hosts/traces.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
-import { until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
 
 jest.setTimeout(60_000)
 

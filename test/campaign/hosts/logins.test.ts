@@ -12,7 +12,7 @@ import { actingOn } from '../../hosts/acting.ts'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 
 jest.setTimeout(180_000)
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
-import { until, whileWriting } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { whileWriting } from '../../support/world.ts'
 import { begun, decide, failureOf, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'

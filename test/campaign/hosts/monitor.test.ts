@@ -8,7 +8,8 @@ import { allocatePorts } from '../../../lab/ports.ts'
 import { loadInventory } from '../../../worker/inventory.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { logLines, pageOf } from '../../support/watched-worker.ts'
-import { type ServerProcess, until, workerProcess } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type ServerProcess, workerProcess } from '../../support/world.ts'
 
 const root = resolve(__dirname, '../../..')
 const rules = join(root, 'deploy/prometheus')

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { editInventory } from '../../hosts/bare.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
 
 jest.setTimeout(240_000)

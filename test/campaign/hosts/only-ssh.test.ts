@@ -11,7 +11,7 @@ import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 
 jest.setTimeout(180_000)
 

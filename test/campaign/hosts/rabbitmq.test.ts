@@ -4,7 +4,8 @@ import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
-import { inventoryText, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { inventoryText } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
 
 jest.setTimeout(900_000)

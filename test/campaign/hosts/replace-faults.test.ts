@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { untilSound } from '../../support/membership.ts'
-import { type Inputs, leaderNow, type Started, until, whileWriting, whoIsWhere } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Inputs, leaderNow, type Started, whileWriting, whoIsWhere } from '../../support/world.ts'
 import { begun, decide, failureOf, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 

@@ -1,14 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { failureMessage } from '../../hosts/decisions.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
-import {
-  type Inputs,
-  inventoryText,
-  leaderNow,
-  until,
-  whileWriting,
-  whoIsWhere,
-} from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Inputs, inventoryText, leaderNow, whileWriting, whoIsWhere } from '../../support/world.ts'
 import {
   describeOnHosts,
   hostsFootprint,

@@ -7,7 +7,8 @@ import {
   untilLeaderless,
   writingThroughout,
 } from '../../support/recovery.ts'
-import { liveEndpoints, textOf, until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { liveEndpoints, textOf } from '../../support/world.ts'
 import { approve, begun, decide, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { untilSound } from '../../support/membership.ts'
-import { leaderNow, membersNow, restartOrder, until, whileWriting, whoIsWhere } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { leaderNow, membersNow, restartOrder, whileWriting, whoIsWhere } from '../../support/world.ts'
 import { begun, decide, failureMessage, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 

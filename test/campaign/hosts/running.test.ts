@@ -3,7 +3,7 @@ import { findChangedSinceStart } from '../../../activities/etcd/inspect/process-
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-import { until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
 
 const hosts = ['h1', 'h2', 'h3']
 const pki = '/etc/etcd/pki'

@@ -6,7 +6,7 @@ import { type Inspection, inspection } from '../../../activities/etcd/inspect/in
 import type { Cluster, Service } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
-import { eventually } from '../../support/etcd-processes.ts'
+import { eventually } from '../../support/until.ts'
 import { type Acting, actingOn, withDemo } from '../../hosts/acting.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
 

@@ -4,7 +4,8 @@ import { whileWritingToApi } from '../../hosts/api-writer.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-import { type Inputs, until, whoIsWhere } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Inputs, whoIsWhere } from '../../support/world.ts'
 
 jest.setTimeout(600_000)
 

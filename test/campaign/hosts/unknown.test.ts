@@ -3,7 +3,7 @@ import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { approve, failureMessage } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-import { until } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
 
 /** Members that say nothing, on real hosts with TLS. etcd 3.5 does not answer clients until it has a quorum. */
 describeOnHosts('silent members', () => {

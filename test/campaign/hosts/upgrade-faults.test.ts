@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
-import { type Inputs, leaderNow, restartOrder, until, whileWriting } from '../../support/world.ts'
+import { until } from '../../support/until.ts'
+import { type Inputs, leaderNow, restartOrder, whileWriting } from '../../support/world.ts'
 import { begun, decide, failureMessage, failureOf, waitingOf } from '../../hosts/decisions.ts'
 import {
   describeOnHosts,

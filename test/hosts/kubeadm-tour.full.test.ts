@@ -1,0 +1,88 @@
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { hostAndPort } from '../../lab/hosts/names.ts'
+import { apiServerPort } from '../../lab/hosts/kubeadm/kubeadm.ts'
+import { loadInventory } from '../../worker/inventory.ts'
+import { quorate } from '../support/command.ts'
+import { moreWrites, revisionsAbove, untilLeaderless } from '../support/recovery.ts'
+import { clientLagMs, reportOn } from '../support/witness.ts'
+import { textOf } from '../support/world.ts'
+import { startApiWriter } from './api-writer.ts'
+import { approve } from './decisions.ts'
+import { describeOnKubeadm, type HostsWorld, startHostsWorld } from './world.ts'
+
+/** The first step with the control planes of kubeadm, and their worst loss. The campaign runs every procedure on them. */
+describeOnKubeadm('the control plane of kubeadm', () => {
+  let world: HostsWorld
+  const planes = ['h1', 'h2', 'h3']
+  const run = (runbook: string, inputs: object = {}) => world.start(runbook, { cluster: 'demo', ...inputs })
+
+  beforeAll(async () => {
+    world = await startHostsWorld({ kubeadm: true, spares: 0 })
+  }, 300_000)
+  afterAll(() => world?.close(), 60_000)
+
+  test('one address is enough for its inventory', async () => {
+    const { lab, directory } = world
+    const file = join(directory, 'discovered.yaml')
+    const found = await quorate([
+      'inventory',
+      'discover',
+      `ops@${lab.host('h2').address}`,
+      '--yes',
+      '--inventory',
+      file,
+      '--identity',
+      join(lab.directory, 'ssh/id_ed25519'),
+      '--known-hosts',
+      join(lab.directory, 'ssh/known_hosts'),
+    ])
+    expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+    const [written, own] = [await loadInventory(file), await loadInventory(lab.inventory)]
+    const { members, etcd } = written.clusters['kubernetes'] ?? {}
+    expect({ members, etcd }).toEqual({
+      members: own.clusters['demo']?.members,
+      etcd: own.clusters['demo']?.etcd,
+    })
+  }, 60_000)
+
+  test('etcd-inspect finds nothing wrong with what kubeadm has set up', async () => {
+    const { outputs } = await (await run('etcd-inspect')).result()
+    expect(outputs).toMatchObject({ problems: [], warnings: [], advice: [], runbooks: [] })
+  })
+
+  test('two of three hosts are lost, and kubernetes-restore brings the API server back from the backup', async () => {
+    const { outputs: backup } = await (await run('etcd-backup')).result()
+    const [survivor, revision] = [textOf(backup['host']), Number(backup['revision'])]
+    const dead = planes.filter((host) => host !== survivor)
+    const writer = startApiWriter(world.lab, [survivor])
+    await moreWrites(writer)
+    await Promise.all(dead.map((host) => world.lab.kill(host)))
+    await untilLeaderless(world)
+    const acknowledged = new Map(writer.acknowledged())
+    const inputs = { way: 'snapshot', acknowledgeUnreachable: dead, stable: '1s' }
+    const restoring = await run('kubernetes-restore', inputs)
+    expect(await approve(restoring)).toContain(`control plane stops** on ${survivor}`)
+    expect((await restoring.result()).outputs).toMatchObject({
+      restoredRevision: revision,
+      apiServers: [survivor],
+    })
+    await moreWrites(writer)
+    await writer.stop()
+    const { lost } = await writer.verify(hostAndPort(world.lab.host(survivor).address, apiServerPort))
+    expect(lost).toHaveLength(revisionsAbove(acknowledged, revision).length)
+
+    const { recovery } = await reportOn(world.environment, restoring.id)
+    const { longestGapAtMs: stoppedMs, longestGapMs } = writer.figures()
+    expect(stoppedMs).toBeGreaterThanOrEqual(recovery?.stopped.earliestMs ?? NaN)
+    expect(stoppedMs).toBeLessThanOrEqual(recovery?.stopped.latestMs ?? NaN)
+    // The client of the API server writes again after etcd does, and about when that server is ready.
+    expect(stoppedMs + longestGapMs).toBeGreaterThan(recovery?.resumed.earliestMs ?? NaN)
+    expect(stoppedMs + longestGapMs).toBeLessThan((recovery?.apiReadyMs ?? NaN) + clientLagMs)
+    expect(recovery).toMatchObject({
+      source: { kind: 'snapshot', revision },
+      now: expect.stringMatching(/^1 of 1 member healthy/),
+    })
+    expect(recovery?.source?.objects?.lost).toBeGreaterThanOrEqual(lost.length - 2)
+  }, 300_000)
+})

@@ -1,0 +1,197 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { systemd } from '../../activities/etcd/managers/systemd.ts'
+import { quorate } from '../support/command.ts'
+import { untilSound } from '../support/membership.ts'
+import {
+  lostRevisions,
+  moreWrites,
+  revisionsAbove,
+  untilLeaderless,
+  writingThroughout,
+} from '../support/recovery.ts'
+import { leaderNow, membersNow, textOf, whileWriting, whoIsWhere } from '../support/world.ts'
+import { bareMembers, describeCluster } from './bare.ts'
+import { approve, begun, decide, waitingOf } from './decisions.ts'
+import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from './world.ts'
+import { campaignTest } from '../support/breadth.ts'
+
+/** The part of a run that clients may wait for a write. It is a ratio because a busy disk slows down both. */
+const LONGEST_GAP = 0.25
+
+/**
+ * The main procedures one after another on the same hosts, with systemd, OpenSSH and TLS, while a client writes. The
+ * hosts are at a company: behind a bastion, with certificates, and without SSH to each other. The tour of kubeadm has
+ * the open network. The campaign also runs the other procedures, versions, service managers and second faults.
+ */
+describeOnHosts('a cluster on real hosts', () => {
+  let world: HostsWorld
+  const names = Object.keys(bareMembers)
+  const run = (runbook: string, inputs: object = {}) =>
+    world.start(runbook, { cluster: 'demo', stable: '1s', ...inputs })
+  const hostOf = (member: string): string => whoIsWhere(world).hosts[member] ?? ''
+
+  beforeAll(async () => {
+    world = await startHostsWorld({
+      version: '3.5',
+      versions: ['3.6'],
+      spares: 2,
+      start: false,
+      company: true,
+      prepare: (lab) => describeCluster({ lab }, { spares: ['h4', 'h5'] }),
+    })
+  }, 180_000)
+  afterAll(() => world?.close(), 60_000)
+
+  test('etcd-bootstrap makes it on bare hosts', async () => {
+    expect((await (await run('etcd-bootstrap')).result()).outputs).toMatchObject({ voters: 3, agree: true })
+    await untilSound(world, names)
+  }, 120_000)
+
+  test('inventory check says that each member is reached through SSH', async () => {
+    const { code, out } = await quorate(['inventory', 'check', '--json'], world.environment)
+    const routes = names.map((member) => expect.objectContaining({ member, route: 'forwarding' }))
+    expect([code, JSON.parse(out)]).toEqual([0, expect.objectContaining({ differences: [], routes })])
+  }, 60_000)
+
+  test('its leader moves to another host, keeps its ID, and no acknowledged write is lost', async () => {
+    const member = await leaderNow(world)
+    const from = hostOf(member)
+    const { name: to } = whoIsWhere(world).free
+    const ids = async () => (await membersNow(world)).map(({ memberId }) => memberId).toSorted()
+    const before = await ids()
+    const { result, lost, acknowledged, figures } = await whileWriting(world, async () =>
+      (await run('etcd-migrate-node', { member, to })).result(),
+    )
+    expect(lost).toEqual([])
+    expect(acknowledged).toBeGreaterThan(50)
+    expect(figures.longestGapMs / figures.durationMs).toBeLessThan(LONGEST_GAP)
+    expect(result.outputs).toMatchObject({ member, from, to, agree: true })
+    await untilSound(world, names)
+    expect(await ids()).toEqual(before)
+    expect(await shell(world.lab, from, 'ls -A /var/lib/etcd')).toMatch(/^\.quorate-\S+\nlost\+found$/)
+    // etcd has shut down in order, and systemd counts its end as clean.
+    const { stdout: log } = await world.lab.run(from, [
+      'journalctl',
+      '--unit=etcd',
+      '--lines=200',
+      '--output=cat',
+    ])
+    expect(log).toMatch(/stopped remote peer.*Deactivated successfully/s)
+    expect((await world.lab.run(from, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
+    // The fence contains the ID of the run, which the advice of etcd-inspect names.
+    const note = await world.lab.run(from, ['cat', '/var/lib/quorate/fenced_var_lib_etcd'])
+    expect(note.stdout.trim()).toMatch(/^test-\d+-\d+$/)
+  }, 180_000)
+
+  // No etcd holds still between the steps of its shutdown, so a shell with its name and its open file stands in.
+  test.each([
+    ['etcd', 'member/snap/db', 'signal after closing', true],
+    ['etcd', '0.wal', 'signal after closing', true],
+    ['etcd', 'other', 'no signal', true],
+    ['etcd', 'member/snap/db', 'no signal', false],
+    ['k3s', 'member/snap/db', 'no signal', true],
+  ])(
+    'the stop of a program %s that has %s open: %s (sighup: %s)',
+    async (name, file, expected, sighup) => {
+      const program = `trap 'echo signal while open >said; exit' HUP
+      trap 'stopping=yes' TERM
+      exec 3>${file}
+      systemd-notify --ready
+      until [ "$stopping" ]; do sleep 0.05; done
+      sleep 0.5
+      trap 'echo signal after closing >said; exit' HUP
+      exec 3>&-
+      for _ in $(seq ${expected === 'no signal' ? 5 : 300}); do sleep 0.1; done
+      echo no signal >said`
+      const script = `set -e
+      cd "$(mktemp -d -p /var/lib)"
+      mkdir -p member/snap
+      cp /bin/sh ${name}
+      printf '%s' "$0" >program
+      systemd-run --unit=stand-in --same-dir -p Type=notify -p NotifyAccess=all -p KillMode=mixed ./${name} program
+      "$@"
+      cat said`
+      const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service', sighup })
+      const ran = await world.lab.run('h5', ['sh', '-c', script, program, ...stop])
+      expect(ran).toMatchObject({ code: 0, stdout: `${expected}\n` })
+    },
+    60_000,
+  )
+
+  let dead: string
+  test('a dead member is replaced, and the run waits while a second member is dead', async () => {
+    const [member = '', other = ''] = names.filter((name) => hostOf(name) !== 'h4')
+    dead = hostOf(member)
+    await world.lab.kill(dead)
+    const { result, lost } = await whileWriting(world, async () => {
+      const replacing = await run('etcd-replace-member', {
+        member,
+        to: 'h5',
+        patience: '10s',
+        acknowledgeUnreachable: dead,
+      })
+      await begun(replacing, 'added/start')
+      await world.lab.stopEtcd(hostOf(other))
+      expect((await waitingOf(replacing)).offers).toContain('retry')
+      await world.lab.startEtcd(hostOf(other))
+      await decide(replacing, 'retry')
+      return replacing.result()
+    })
+    expect(lost).toEqual([])
+    expect(result.outputs).toMatchObject({ member, to: 'h5', margin: 1 })
+    await untilSound(world, names)
+  }, 240_000)
+
+  campaignTest(
+    'the host of the replaced member comes back with its old data, and etcd-fence-returned fences it',
+    async () => {
+      const advice = async () => {
+        const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
+        return textOf(JSON.stringify(outputs['advice']))
+      }
+      expect(await advice()).toMatch(`${dead} still does not answer, and demo continued without it`)
+      await world.lab.boot(dead)
+      expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
+      const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
+      expect(outputs).toEqual({ fenced: [dead], away: [] })
+      expect((await world.lab.run(dead, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
+      expect(await advice()).not.toMatch(dead)
+      await untilSound(world, names)
+    },
+    120_000,
+  )
+
+  test('etcd is upgraded from 3.5 to 3.6, one member after another', async () => {
+    const version = versionOf(world.lab, '3.6')
+    const { result, lost, figures } = await whileWriting(world, async () =>
+      (
+        await world.start('etcd-rolling-upgrade', { cluster: 'demo', version, soak: '1s', ask: false })
+      ).result(),
+    )
+    expect(lost).toEqual([])
+    expect(figures.longestGapMs / figures.durationMs).toBeLessThan(LONGEST_GAP)
+    expect(result.outputs).toMatchObject({ to: version, clusterVersion: '3.6.0', agree: true })
+    await untilSound(world, names)
+  }, 240_000)
+
+  test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {
+    const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
+    const revision = Number(backup['revision'])
+    let acknowledged = new Map<string, number>()
+    const writer = await writingThroughout(world, async (client) => {
+      await moreWrites(client)
+      for (const member of names.slice(0, 2)) await world.lab.stopEtcd(hostOf(member))
+      await untilLeaderless(world)
+      acknowledged = new Map(client.acknowledged())
+      const restoring = await run('etcd-restore-snapshot')
+      expect(await approve(restoring)).toContain(
+        `revision ${revision}, taken at ${textOf(backup['takenAt'])}`,
+      )
+      expect((await restoring.result()).outputs).toMatchObject({ lostAfterRevision: revision, agree: true })
+    })
+    const mustBeLost = revisionsAbove(acknowledged, revision)
+    expect(mustBeLost.length).toBeGreaterThan(0)
+    expect(await lostRevisions(world, writer)).toEqual(mustBeLost)
+    await untilSound(world, names)
+  }, 240_000)
+})

@@ -1,0 +1,66 @@
+import { rmSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import type { EtcdMinor } from '../../lab/programs/binaries.ts'
+import { fill } from '../../lab/writer.ts'
+import { sampled } from '../support/breadth.ts'
+import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
+import { untilSound } from '../support/membership.ts'
+import { lostRevisions, moreWrites, revisionsAbove, writingThroughout } from '../support/recovery.ts'
+import { liveEndpoints, startRun, startWorld, textOf, type World } from '../support/world.ts'
+import { approve, waitingOf } from '../hosts/decisions.ts'
+
+/** All members lose their data while a client writes, in the campaign again and again. Each time etcd-recover restores the cluster from its backups. */
+describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (version) => {
+  let world: World
+  beforeAll(async () => {
+    world = await startWorld({ version })
+  }, 120_000)
+  afterAll(() => world?.close(), 60_000)
+
+  const run = (runbook: string, inputs: object = {}) =>
+    startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
+  const backup = async () => {
+    await fill(await liveEndpoints(world), 50, `keys/${Math.random()}/`)
+    return (await (await run('etcd-backup')).result()).outputs
+  }
+
+  test.each(sampled([1, 2, 3]))(
+    'the cluster comes back after loss %i of all data, although the worker is killed, and only the stated writes are lost',
+    async () => {
+      let mustBeLost: readonly number[] = []
+      const writer = await writingThroughout(world, async (client) => {
+        await moreWrites(client)
+        const sound = await backup()
+        const truncated = await backup()
+        truncateSync(textOf(truncated['path']), 5000)
+        const hosts = Object.values(world.lab.members)
+        for (const host of hosts) await world.lab.kill(host)
+        for (const host of hosts)
+          rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+
+        const recovering = await run('etcd-recover', { stable: '500ms' })
+        await waitingOf(recovering)
+        mustBeLost = revisionsAbove(client.acknowledged(), Number(sound['revision']))
+        const question = await approve(recovering)
+        expect(question).toMatch(
+          new RegExp(
+            `after revision ${Number(sound['revision'])}, .* up to the highest known one \\(${Number(truncated['revision'])}\\)`,
+          ),
+        )
+        expect(question).toContain(`${textOf(truncated['path'])} on ${textOf(truncated['host'])}, taken at`)
+        await killWorkerAt(world, recovering, 'restored')
+        expect((await recovering.result()).outputs).toMatchObject({
+          way: 'snapshot',
+          margin: 1,
+          problems: [],
+        })
+        await expectEachCommandOnce(world, recovering)
+      })
+      expect(mustBeLost.length).toBeGreaterThan(0)
+      expect(await lostRevisions(world, writer)).toEqual(mustBeLost)
+      await untilSound(world, 3)
+    },
+    400_000,
+  )
+})

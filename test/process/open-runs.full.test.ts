@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { quorateProcess } from '../support/cli-process.ts'
+import {
+  lastRelease,
+  parkContinuousBackup,
+  type Parked,
+  parkIncident,
+  parkRecovery,
+  startReleasedWorld,
+} from '../support/open-runs.ts'
+import { reportOn } from '../support/witness.ts'
+import { type ServerProcess, workerProcess, type World } from '../support/world.ts'
+
+/** A replay executes no activity. Here today's actions serve the programs and the data that the last release left. */
+
+jest.setTimeout(400_000)
+const withRelease = existsSync(lastRelease) ? describe : describe.skip
+
+withRelease('work that a worker of the last release began is finished by a worker of today', () => {
+  let world: World
+  let today: ServerProcess
+  let parked: Readonly<Record<'recovery' | 'incident' | 'backup', Parked>>
+  let upgradedMs: number
+
+  beforeAll(async () => {
+    world = await startReleasedWorld()
+    const [recovery, incident, backup] = await Promise.all([
+      parkRecovery(world),
+      parkIncident(world),
+      parkContinuousBackup(world),
+    ])
+    parked = { recovery, incident, backup }
+    await world.worker.stop()
+    await backup.put('without-a-worker')
+    upgradedMs = Date.now()
+    today = workerProcess(world.environment, world.directory)
+    await today.start()
+  })
+  afterAll(async () => {
+    await today?.stop()
+    await world?.close()
+  })
+
+  /** Returns the process IDs of the workers that took a task of a workflow before the upgrade, and after it. */
+  async function workersOf(id: string) {
+    const { events } = await world.connection.client.workflow.getHandle(id).fetchHistory()
+    const [before, after] = [new Set<number>(), new Set<number>()]
+    for (const { eventTime, ...event } of events ?? []) {
+      const task = event.workflowTaskStartedEventAttributes ?? event.activityTaskCompletedEventAttributes
+      const atMs = Number(eventTime?.seconds) * 1000 + (eventTime?.nanos ?? 0) / 1e6
+      if (task) (atMs < upgradedMs ? before : after).add(Number(/(\d+)@/.exec(task.identity ?? '')?.[1]))
+    }
+    return { before: [...before], after: [...after] }
+  }
+
+  test.each(['recovery', 'incident', 'backup'] as const)('the %s', async (name) => {
+    await parked[name].finish()
+    const { before, after } = await workersOf(parked[name].id)
+    expect(after).toEqual([today.pid()])
+    expect(before).toHaveLength(1)
+    expect(() => process.kill(before[0] ?? 0, 0)).toThrow('ESRCH')
+  })
+
+  test('the audit log that both have written is intact, and reports the recovery', async () => {
+    const { answer, recovery } = await reportOn(world.environment, parked.recovery.id)
+    expect([answer.outcome, recovery?.source?.kind]).toEqual(['done', 'snapshot'])
+    expect(await quorateProcess(['audit', 'verify'], world.environment)).toMatchObject({ code: 0 })
+  })
+})

@@ -1,0 +1,146 @@
+import { execFileSync } from 'node:child_process'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { campaignTest } from '../support/breadth.ts'
+import { countedRun, type Counting } from '../support/counted-run.ts'
+import { eventually } from '../support/until.ts'
+import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+import { putBallast } from '../support/world.ts'
+
+// Counts the work of each procedure: the hashes that members compute, the snapshots that they send, and how
+// often programs on the hosts read the data, also from a pipe. test/campaign/hosts/upgrade counts for an upgrade.
+
+jest.setTimeout(180_000)
+
+const bytes = 32 * 2 ** 20
+let at: LabActions
+beforeAll(async () => {
+  at = await startLabActions({ spares: 2 })
+  const endpoints = at.lab.hosts.map(({ address, clientPort }) => `${address}:${clientPort}`)
+  await putBallast({ endpoints }, bytes)
+})
+afterAll(() => at?.close())
+
+/** The count of a process includes its ended children. Members are detached, so they are not counted. Source: proc_pid_io(5). */
+function readBelow(pid: string): number {
+  try {
+    const own = Number(/^rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean)
+    return children.reduce((sum, child) => sum + readBelow(child), own)
+  } catch {
+    return 0
+  }
+}
+
+function readOnHosts(): number {
+  const servers = execFileSync('pgrep', ['-f', `ssh-host/main.js --dir ${at.root}`], { encoding: 'utf8' })
+  return servers.split('\n').reduce((sum, pid) => sum + (pid === '' ? 0 : readBelow(pid) / bytes), 0)
+}
+
+const logs = () => at.lab.hosts.flatMap(({ layout }) => filesIn(join(layout.etcdLog, '..'), /^etcd\.log$/))
+
+const filesIn = (directory: string, name: RegExp): readonly string[] =>
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((path) => name.test(path))
+    .map((path) => join(directory, path))
+
+const sent = (): number =>
+  logs().flatMap((log) => readFileSync(log, 'utf8').match(/"sending database snapshot to client"/g) ?? [])
+    .length
+
+async function cost(runbook: string, inputs: Record<string, unknown>, counting?: Counting) {
+  const before = { snapshots: sent(), reads: readOnHosts() }
+  const { end, hashes } = await countedRun(at.environment, runbook, inputs, counting)
+  const reads = Math.round(readOnHosts() - before.reads)
+  return { end, hashes, snapshots: sent() - before.snapshots, reads }
+}
+
+campaignTest('a restart compares the members before it, and after each of them', async () => {
+  const restart = await cost('etcd-rolling-restart', { soak: '0s', tryFirst: false })
+  expect(restart).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3, snapshots: 0, reads: 0 })
+})
+
+campaignTest('a backup compares the members, and hashes one of them at its revision', async () => {
+  const backup = await cost('etcd-backup', {})
+  expect(backup).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
+  expect(backup.reads).toBeLessThanOrEqual(3)
+})
+
+test('a move makes its copy and its backup of one snapshot, on the new host', async () => {
+  const move = await cost('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '1s' })
+  const outputs = { backupHost: 'h4', agree: true }
+  expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1 })
+  // The log takes the place of two more databases.
+  expect(move.reads).toBeLessThanOrEqual(21)
+})
+
+const members = ['h1', 'h2', 'h4']
+
+test('a recovery leaves nothing after a no', async () => {
+  for (const host of members) await at.lab.kill(host)
+  const prepared = () =>
+    at.lab.hosts.flatMap(({ layout }) => filesIn(layout.root, /(\.early\.etcd|restore\/counted[^/]*)$/))
+  let whileAsked: readonly string[] = []
+  const answer = () => {
+    whileAsked = prepared()
+    return 'reject' as const
+  }
+  expect(await cost('etcd-recover', { way: 'snapshot' }, { answer })).toMatchObject({
+    end: { kind: 'rolledBack' },
+  })
+  expect(whileAsked.filter((path) => path.includes('.early'))).toHaveLength(3)
+  expect(prepared()).toEqual([])
+})
+
+campaignTest('and after a yes, if the cluster has served meanwhile', async () => {
+  const answer = async () => {
+    for (const host of members) await at.lab.startHost(host)
+    await eventually(async () => expect((await at.act('etcd.inspect'))['healthy']).toBe(true))
+    for (const host of members) await at.lab.kill(host)
+    return 'approve' as const
+  }
+  expect((await cost('etcd-recover', { way: 'snapshot' }, { answer })).end).toMatchObject({
+    kind: 'rolledBack',
+    failure: { message: expect.stringMatching(/has had a quorum since.*later entries/) },
+    tally: { done: [] },
+  })
+})
+
+test('after a yes, it reads the data no more until the members start', async () => {
+  for (const host of members) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
+  const read = { atYes: NaN, atStart: NaN }
+  const recovery = await cost(
+    'etcd-recover',
+    { way: 'snapshot', stable: '2s' },
+    {
+      answer() {
+        read.atYes = readOnHosts()
+        return 'approve'
+      },
+      onCall(action) {
+        if (action === 'service.startTogether') read.atStart = readOnHosts()
+      },
+    },
+  )
+  expect(read.atStart - read.atYes).toBeLessThan(0.9)
+  expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
+  expect(recovery.reads).toBeLessThanOrEqual(45)
+})
+
+test('a second distribution in a run finds the copies of the first', async () => {
+  const { newest } = await at.act('backup.list')
+  const asked = { host: newest.host, path: newest.path, to: ['h1', 'h2'] }
+  const verified = async () => {
+    const copies = await at.act('snapshot.distribute', asked)
+    const { paths, sha256 } = copies
+    return { copies, snapshot: await at.act('snapshot.verify', { host: 'h1', path: paths.h1, sha256 }) }
+  }
+  const first = await verified()
+  const before = readOnHosts()
+  expect(await verified()).toEqual(first)
+  expect(readOnHosts() - before).toBeLessThan(0.5)
+  await at.act('snapshot.discard', { hosts: ['h2'] })
+  expect(await verified()).toEqual(first)
+  expect(readFileSync(first.copies['paths'].h2).length).toBe(newest.sizeBytes)
+})

@@ -1,0 +1,136 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '@jest/globals'
+import { listRuns } from '../../client/run.ts'
+import { setBackup } from '../../lab/object-store.ts'
+import { cacheDirectory } from '../../lab/programs/binaries.ts'
+import { fill } from '../../lab/writer.ts'
+import { readWholeTimes } from '../../worker/continuous-backup.ts'
+import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
+import { approve, waitingOf } from '../hosts/decisions.ts'
+import { lastReleaseIn } from '../versions.mjs'
+import { firing, startReceiver } from './alerts.ts'
+import { ageSettings, otherClient } from './keys.ts'
+import { untilSound } from './membership.ts'
+import { eventually, until } from './until.ts'
+import { runWithId, startRun, startWorld, statusOf, withClient, type World } from './world.ts'
+
+/** A built checkout of the last release. `npm run test:full` provides it. */
+export const lastRelease = lastReleaseIn(cacheDirectory())
+
+/** Starts a worker of the last release, with one cluster for each kind of open run: `demo`, `edge` and `steady`. */
+export const startReleasedWorld = (): Promise<World> =>
+  startWorld({ singles: ['edge', 'steady'], worker: { checkout: lastRelease } })
+
+/** Work that a worker has begun and not finished. `finish` completes it on the worker that runs then, and checks it. */
+export interface Parked {
+  readonly id: string
+  finish(): Promise<void>
+}
+
+/** `demo` loses all its data. Its recovery has staged the restore, and waits for approval. */
+export async function parkRecovery(world: World): Promise<Parked> {
+  const demo = { endpoints: world.endpoints.slice(0, 3) }
+  await fill(demo.endpoints, 200)
+  await (await startRun(world.connection, 'etcd-backup', { cluster: 'demo' })).result()
+  for (const host of ['h1', 'h2', 'h3']) await world.lab.kill(host)
+  for (const host of ['h1', 'h2', 'h3'])
+    rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+  const run = await startRun(world.connection, 'etcd-recover', { cluster: 'demo', stable: '500ms' })
+  const { approval } = await waitingOf(run)
+  return {
+    id: run.id,
+    async finish() {
+      expect(await approve(run)).toBe(approval?.message)
+      expect((await run.result()).outputs).toMatchObject({ way: 'snapshot', margin: 1, problems: [] })
+      await untilSound(demo, 3)
+      expect(await withClient(demo, (client) => client.count())).toBe(200)
+    },
+  }
+}
+
+/** The member of `edge` dies. The incident of its alert has proposed a remedy, and waits for approval. */
+export async function parkIncident(world: World): Promise<Parked> {
+  const edge = { endpoints: world.endpoints.slice(4, 5) }
+  await fill(edge.endpoints, 50)
+  await world.lab.kill('h5')
+  const receiver = await startReceiver(world, lastRelease)
+  await receiver.send(firing({ alertname: 'etcdInsufficientMembers', cluster: 'edge' }))
+  await receiver.stop()
+  const openOnEdge = async () =>
+    (await listRuns(world.connection, { open: true })).filter(({ id }) => id.includes('-edge-'))
+  await until('the incident', async () => (await openOnEdge()).length > 0)
+  const incident = runWithId(world.connection, (await openOnEdge())[0]?.id ?? '')
+  expect((await waitingOf(incident)).offers).toContain('approve')
+  return {
+    id: incident.id,
+    async finish() {
+      // If the runbook has changed since the plan, the incident makes a new plan and asks again.
+      await until('the incident to end', async () => {
+        for (const { id } of await openOnEdge()) {
+          const run = runWithId(world.connection, id)
+          const { waiting } = (await statusOf(run)).view
+          if (waiting) await run.handle.executeUpdate('approve', { args: [{ by: 'ada', ask: waiting.ask }] })
+        }
+        return (await incident.handle.describe()).status.name !== 'RUNNING'
+      })
+      expect((await incident.result()).outputs).toMatchObject({ outcome: 'cured', healthy: true })
+      expect(await withClient(edge, (client) => client.count())).toBe(50)
+    },
+  }
+}
+
+/** `steady` has a continuous backup, with a key that is in its changes and not in its snapshot. */
+export async function parkContinuousBackup(
+  world: World,
+): Promise<Parked & { put(key: string): Promise<void> }> {
+  const { connection, directory, endpoints, lab } = world
+  const settings = { host: 'h4', directory: join(directory, 'backups'), ...(await ageSettings(directory)) }
+  const client = otherClient(endpoints[5] ?? '')
+  const written: string[] = []
+  const put = async (key: string): Promise<void> => {
+    await client.put(`app/${key}`).value(key)
+    written.push(`app/${key}`)
+  }
+  const untilBackedUp = (sinceMs = Date.now()) =>
+    until(
+      'the changes to be stored',
+      async () => ((await readWholeTimes(connection.client, 'steady'))['h4'] ?? 0) > sinceMs,
+    )
+  const isOver = async (id: string) =>
+    (await eventually(() => connection.client.workflow.getHandle(id).describe())).status.name !== 'RUNNING'
+  await put('in-the-snapshot')
+  setBackup(lab.inventory, { ...settings, continuous: true }, 'steady')
+  await untilBackedUp()
+  await until('the snapshot to end', () => isOver('quorate-lock/steady'))
+  await put('in-the-changes')
+  await untilBackedUp()
+  const id = continuousBackupId('steady')
+  return {
+    id,
+    put,
+    async finish() {
+      await put('after-the-upgrade')
+      await untilBackedUp()
+      const time = new Date().toISOString()
+      const { header } = await client.delete().prefix('app/')
+      await untilBackedUp()
+      // Without its own history, the cluster can get the keys only from the backup.
+      await client.kv.compact({ revision: header.revision })
+      const restoring = await startRun(connection, 'etcd-restore-keys', {
+        cluster: 'steady',
+        prefix: 'app/',
+        time,
+      })
+      await approve(restoring)
+      await restoring.result()
+      expect(await client.getAll().prefix('app/').keys()).toEqual(written.toSorted())
+      client.close()
+      // One snapshot shows that the chain of changes was continued, and not begun anew.
+      const snapshots = (await listRuns(connection)).filter((run) => run.id.startsWith('etcd-backup-steady-'))
+      expect(snapshots).toHaveLength(1)
+      setBackup(lab.inventory, settings, 'steady')
+      await connection.client.workflow.getHandle(id).result()
+    },
+  }
+}
