@@ -124,7 +124,7 @@ s3_region = "us-east-1"
 api_bind_addr = "127.0.0.1:${port}"
 `
 
-/** Sets `backup` of the cluster `demo` in an inventory file. */
+/** Sets `backup` of a cluster in an inventory file. */
 export function setBackup(file: string, backup: object, cluster = 'demo'): void {
   const document = parseDocument(readFileSync(file, 'utf8'))
   document.setIn(['clusters', cluster, 'backup'], JSON.parse(JSON.stringify(backup)))

@@ -48,7 +48,10 @@ describeOnKubeadm('the control plane of kubeadm', () => {
 
   test('etcd-inspect finds nothing wrong with what kubeadm has set up', async () => {
     const { outputs } = await (await run('etcd-inspect')).result()
-    expect(outputs).toMatchObject({ problems: [], warnings: [], advice: [], runbooks: [] })
+    // The lab's inventory names no destination for backups, which is the only true warning.
+    const warnings = [expect.stringContaining('backup.places')]
+    expect(outputs).toMatchObject({ problems: [], warnings, runbooks: [] })
+    expect(outputs['advice']).toEqual([expect.stringContaining('there is nothing to do')])
   })
 
   test('two of three hosts are lost, and kubernetes-restore brings the API server back from the backup', async () => {
