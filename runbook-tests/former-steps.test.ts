@@ -7,8 +7,10 @@ import { currentName } from './former-steps.ts'
 import { readTests } from './read-tests.ts'
 import { runTest } from './run-tests.ts'
 
+const ownLibrary = readRunbooks([ownRunbooks()]).then(libraryOf)
+
 async function calling(runbook: string) {
-  const library = libraryOf(await readRunbooks([ownRunbooks()]))
+  const library = await ownLibrary
   const text = `runbook: 1
 name: mine
 title: Mine

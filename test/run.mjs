@@ -28,7 +28,9 @@ async function main([tiers = '', ...words]) {
   say(`Ready after ${minutes(beganMs)}.`)
   // Three test files with a lab run at a time on two processors, because they wait half of the time.
   const workers = `--maxWorkers=${has('full') || has('procedures') ? 3 : '100%'}`
-  const options = [workers, ...words.slice(patterns.length), '--runTestsByPath', ...files]
+  // With --runTestsByPath, Jest's summary would repeat all paths.
+  const matches = files.map((path) => `--testMatch=<rootDir>/${path}`)
+  const options = [workers, ...matches, ...words.slice(patterns.length)]
   const suite = await jest(tiers.replace(',', '-'), options, { say, environment })
   const longest = suite.suites.slice(0, 10).map(({ path, seconds }) => `${path} ${Math.round(seconds)} s`)
   say(`Longest: ${longest.join(', ')}`)

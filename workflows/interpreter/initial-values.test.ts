@@ -4,7 +4,7 @@ import { initialValues } from './initial-values.ts'
 import { Scope } from './scope.ts'
 
 // A loop is charged before its first round, so this takes about 20 million steps and no time.
-const source = 'range(2000).all(a, range(2000).exists(b, true))'
+const source = '[range(2000)].all(x, x.all(a, x.exists(b, true)))'
 
 function evaluatedIn(run: Omit<Parameters<typeof initialValues>[0], 'inputs'>) {
   const scope = Scope.of(initialValues({ inputs: {}, ...run }, { id: 'id', runbook: 'r' }, '')).forCall({})
