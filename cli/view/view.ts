@@ -53,7 +53,7 @@ const marks: Readonly<Record<StepStatus, readonly [mark: string, style: Style, w
   running: ['●', 'cyan', ''],
   done: ['✔', 'green', ''],
   rescued: ['✔', 'yellow', 'rescued'],
-  skipped: ['✔', 'yellow', 'skipped'],
+  skipped: ['·', 'yellow', 'skipped'],
   notNeeded: ['·', 'dim', 'not needed'],
   failed: ['✖', 'red', 'failed'],
   waiting: ['✖', 'red', 'failed, waits'],
@@ -168,7 +168,7 @@ function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: Vie
   if (unreachableSinceMs !== undefined)
     return line(`Temporal has not answered for ${elapsed(now - unreachableSinceMs)}. Retrying …`)
   return lacksWorker(run)
-    ? line('No worker answers for this run. It continues when one does (`quorate worker`).')
+    ? line('No worker answers for this run: either they are busy, or none is running (`quorate worker`).')
     : []
 }
 

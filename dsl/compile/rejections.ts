@@ -18,7 +18,9 @@ export function rejectionsOf(steps: readonly Step[]): Pick<Program, 'rejectionsS
 
 /** Warns of a `rescue` or `continue` that seems to handle the rejection of a question, which it never does. */
 export function warnOfRejection({ compiler, node, block }: CompileContext, step: Step): void {
-  const key = step.rescue ? 'rescue' : step.onFailure === 'continue' && isQuestion(step) && 'onFailure'
+  // The steps of a part take the `onFailure` of its call, and get their own warning.
+  const mayHandle = isQuestion(step) || (step.kind === 'call' && step.part !== true)
+  const key = step.rescue ? 'rescue' : step.onFailure === 'continue' && mayHandle && 'onFailure'
   // In a rollback, `continue` does pass over manual work.
   const question = key && !block.inUndo && questionIn(step)
   if (!question) return

@@ -2,11 +2,12 @@ import { expect, test } from '@jest/globals'
 import { sampleCatalogue } from '../../test/support/samples/catalogue.ts'
 import { compileRunbook } from './compile.ts'
 
-const compile = (steps: string) =>
+const compile = (steps: string, library = new Map()) =>
   compileRunbook({
     file: 'w.yaml',
     text: `runbook: 1\nname: w\ntitle: W\ninputs: { n: { type: integer } }\nsteps: [${steps}]\n`,
     catalogue: sampleCatalogue,
+    library,
   })
 
 // prettier-ignore
@@ -74,4 +75,14 @@ test.each([
   '{ manual: { message: m }, skippable: true }',
 ])('this gets no warning: %s', (steps) => {
   expect(compile(steps)).toEqual({ ok: true, value: expect.anything() })
+})
+
+test.each([
+  ['runbook: 1\ntitle: A', 'rescue: [wait: 1s]'],
+  ['runbook: 1\ntitle: A', 'onFailure: continue'],
+  ['part: 1', 'onFailure: continue'],
+])('the call of %j with a question gets one warning for "%s"', (head, handler) => {
+  const called = `${head}\nname: asks\nsteps: [approve: { message: m }]\n`
+  const library = new Map([['asks', { file: 'asks.yaml', text: called }]])
+  expect(compile(`{ call: asks, ${handler} }`, library)).toMatchObject({ warnings: [{ code: 'REJECTION' }] })
 })
