@@ -11,7 +11,7 @@ import { planRun } from '../../client/plan-run.ts'
 import { allFunctions } from '../../dsl/expression/functions/all.ts'
 import type { Plan, PlannedStep } from '../../workflows/contract/plan.ts'
 import type { Exited } from '../support/cli-process.ts'
-import { until } from '../support/until.ts'
+import { eventually, until } from '../support/until.ts'
 import {
   footprint,
   inventoryText,
@@ -49,8 +49,14 @@ async function everything(): Promise<unknown> {
   return { footprint: await footprint(world), jobs, inventory: inventoryText(world) }
 }
 
-const plan = (runbook: string, inputs: Readonly<Record<string, string>> = {}): Promise<Plan> =>
-  planRun(world.connection, { runbook, inputs: { cluster: 'demo', ...inputs }, cluster: 'demo', by: 'test' })
+/** Makes a plan that has seen `up` members serve. On a busy machine, a member may answer too late for one. */
+const plan = (runbook: string, inputs: Readonly<Record<string, string>> = {}, up = 3): Promise<Plan> =>
+  eventually(async () => {
+    const request = { runbook, inputs: { cluster: 'demo', ...inputs }, cluster: 'demo', by: 'test' }
+    const made = await planRun(world.connection, request)
+    expect(made.membership?.standing.up).toBe(up)
+    return made
+  })
 
 function shown(made: Plan): string {
   const text = renderPlan(made, { columns: 110, colour: false }).join('\n')
@@ -154,7 +160,7 @@ describe('a plan changes nothing, and', () => {
     try {
       // Without a leader the plan would be refused for another reason.
       await leaderNow(world)
-      const made = await plan('etcd-rolling-restart')
+      const made = await plan('etcd-rolling-restart', {}, 2)
       expect(made.membership?.standing).toEqual({ voters: 3, up: 2, margin: 0 })
       expect(made.verdict).toMatchObject({ kind: 'refused', why: expect.stringContaining('etcd-3') })
     } finally {

@@ -115,10 +115,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       const suspended = suspendFirst(hosts, 'etcdctl.*snapshot save')
       const started = await run('etcd-backup')
       const source = await suspended
-      await sh(
-        source,
-        'systemctl kill -s KILL etcd; systemctl stop etcd; p=$(pidof etcdctl); kill -CONT $p; pkill -CONT -P $p',
-      )
+      await sh(source, `systemctl kill -s KILL etcd; systemctl stop etcd; ${resumeScript}`)
       return { source, outputs: (await started.result()).outputs }
     })
     expect(lost).toEqual([])
@@ -148,13 +145,17 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
 })
 
 /**
- * Fails if no such process appears within 30 s, or if another host had one first. The children of the process are
+ * Fails if no such process appears within 50 s, or if another host had one first. The children of the process are
  * suspended first, because the one that paces its writes would continue it.
  */
 const suspendScript = `
-for i in $(seq 3000); do
+end=$(($(date +%s) + 50))
+while [ $(date +%s) -lt $end ]; do
   [ ! -e /run/suspended ] || exit 1
   p=$(pgrep -f '^[^ ]*/PROGRAM') && { pkill -STOP -P $p; kill -STOP $p; } && break
   sleep 0.01
 done
 [ -n "$p" ]`
+
+/** Continues the suspended etcdctl. It may have no children. */
+const resumeScript = 'p=$(pidof etcdctl) && { pkill -CONT -P $p; kill -CONT $p; }'
