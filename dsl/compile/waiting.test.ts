@@ -78,11 +78,11 @@ test.each([
 })
 
 test.each([
-  ['runbook: 1\ntitle: A', 'rescue: [wait: 1s]'],
-  ['runbook: 1\ntitle: A', 'onFailure: continue'],
-  ['part: 1', 'onFailure: continue'],
-])('the call of %j with a question gets one warning for "%s"', (head, handler) => {
-  const called = `${head}\nname: asks\nsteps: [approve: { message: m }]\n`
-  const library = new Map([['asks', { file: 'asks.yaml', text: called }]])
-  expect(compile(`{ call: asks, ${handler} }`, library)).toMatchObject({ warnings: [{ code: 'REJECTION' }] })
+  ['runbook: 1\ntitle: A', 'rescue: [wait: 1s]', 'asks'],
+  ['runbook: 1\ntitle: A', 'onFailure: continue', 'asks'],
+  ['part: 1', 'onFailure: continue', 'my.asks'],
+])('the call of %j with a question gets one warning for "%s"', (head, handler, name) => {
+  const called = `${head}\nname: ${name}\nsteps: [approve: { message: m }]\n`
+  const library = new Map([[name, { file: 'asks.yaml', text: called }]])
+  expect(compile(`{ call: ${name}, ${handler} }`, library)).toMatchObject({ warnings: [{ code: 'REJECTION' }] })
 })
