@@ -111,11 +111,13 @@ function etcdError(
   deadline: number,
 ): EtcdError {
   // etcd resets a call at its deadline (`operateHeaders` in grpc-go's internal/transport/http2_server.go). A busy worker
-  // reads that reset before its own timer fires.
-  const expired = error.code === status.CANCELLED && !signal?.aborted && Date.now() >= deadline
+  // reads that reset before its own timer fires. A token that etcd still waits for is called invalid at the deadline
+  // (`isValidSimpleToken` in server/auth/simple_token.go), and that answer may come before the reset.
+  const endsAtDeadline = error.code === status.CANCELLED || error.code === status.UNAUTHENTICATED
+  const expired = endsAtDeadline && !signal?.aborted && Date.now() >= deadline
   const grpcCode = expired ? status.DEADLINE_EXCEEDED : error.code
   const words =
-    grpcCode === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver')
+    expired || (grpcCode === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver'))
       ? `no answer within ${timeoutMs} ms`
       : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the connection through SSH has ended')
   return new EtcdError({
