@@ -84,5 +84,7 @@ test.each([
 ])('the call of %j with a question gets one warning for "%s"', (head, handler, name) => {
   const called = `${head}\nname: ${name}\nsteps: [approve: { message: m }]\n`
   const library = new Map([[name, { file: 'asks.yaml', text: called }]])
-  expect(compile(`{ call: ${name}, ${handler} }`, library)).toMatchObject({ warnings: [{ code: 'REJECTION' }] })
+  expect(compile(`{ call: ${name}, ${handler} }`, library)).toMatchObject({
+    warnings: [{ code: 'REJECTION' }],
+  })
 })

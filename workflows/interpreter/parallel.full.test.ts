@@ -247,9 +247,14 @@ describe('a step that fails', () => {
     const handle = await start(subject('rolled-back'), { memo: { continueAfterEvents: 25 } })
     await untilStatus(handle, 'c', () => log.includes('> p/two/c'))
     c.open = true
-    await untilStatus(handle, 'c', () => log.includes('< p/two/c'))
+    // The order of a rollback is that in which the run has learnt of the ends.
+    const untilDone = (path: string) =>
+      untilStatus(handle, path, ({ view }) =>
+        view.steps.some(({ step, status }) => step === path && status === 'done'),
+      )
+    await untilDone('p/two/c')
     e.open = true
-    await untilStatus(handle, 'e', () => log.includes('< p/three/e'))
+    await untilDone('p/three/e')
     a.open = true
     await untilWaiting(handle)
     await world.restart()
