@@ -1,19 +1,22 @@
-import { hostname, userInfo } from 'node:os'
 import type { TemporalConnection } from '../client/connection.ts'
 import { pageUrl } from '../dsl/util/address.ts'
 import type { Up } from './home.ts'
+import { keysOf, loginName } from './identity.ts'
+import type { SigningKey } from '../client/signing.ts'
 import { setting } from './setting.ts'
 
-/** Connects with the settings, else to the server of `up`. */
+/** Connects with the settings, else to the server of `up`. `owner` is the key of the servers of `--local`. */
 export async function connectTo(
   environment: NodeJS.ProcessEnv,
   up: Up | undefined,
+  owner?: SigningKey,
 ): Promise<TemporalConnection> {
   // The Temporal client takes long to load, so it is loaded only for commands that need it.
   const { openConnection } = await import('../client/connection.ts')
   return openConnection({
     environment,
     identity: loginName(environment),
+    keys: () => ({ ...keysOf(environment), owner }),
     ...uiOf(environment, up),
     ...(up !== undefined && { fallbackAddress: up.address, fallbackNamespace: up.namespace }),
   })
@@ -25,7 +28,3 @@ function uiOf(environment: NodeJS.ProcessEnv, up: Up | undefined): { readonly ui
   if (own !== undefined) return { uiUrl: pageUrl(own.trim()) }
   return up === undefined ? {} : { uiUrl: up.uiUrl }
 }
-
-/** Returns the login name, also under `sudo`. */
-export const loginName = ({ SUDO_USER: sudo }: NodeJS.ProcessEnv): string =>
-  `${sudo ?? userInfo().username}@${hostname()}`

@@ -1,7 +1,7 @@
 import type { TemporalConnection } from '../client/connection.ts'
 import type { RunSnapshot } from '../client/run.ts'
 import type { Command, Invocation } from './command.ts'
-import { signing, whoAsks } from './connection.ts'
+import { whoAsks } from './identity.ts'
 import { type ExitCode, exitCodes } from './exit-codes.ts'
 import { onInterrupt } from './interrupt.ts'
 import { codeOf, runJson } from './run-outcome.ts'
@@ -50,7 +50,7 @@ export async function watchToEnd(
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
   const { decide } = await import('../client/decide.ts')
-  const signed = await signing(environment)
+  const signed = { sign: connection.keys?.().key }
   const interrupt = onInterrupt()
   try {
     const last = await follow(connection, id, {

@@ -11,6 +11,7 @@ import { shortId } from './view/short-id.ts'
  * on with the hosts of another inventory. Beside Temporal's database, the record and the logs it has:
  *
  *   inventory   the path of the inventory
+ *   owner.pem   the key with which this user signs starts
  *   runs/ID     a note for each run: what started it while it may be open, and nothing once it has ended
  */
 

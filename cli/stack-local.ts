@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { TemporalConnection } from '../client/connection.ts'
 import { queryRun } from '../client/query.ts'
 import { describeRun } from '../client/run.ts'
+import { openSigningKey } from '../client/signing.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { isAlive, tryLock } from '../lab/lock.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
@@ -81,6 +82,8 @@ export async function withLocalStack<Answer>(
   }
 }
 
+const ownerKey = ({ directory }: Local) => openSigningKey(join(directory, 'owner.pem'), 'owner')
+
 /** After a reboot another process may have the number of the command that was killed. */
 const ifStale = ({ directory }: Local): string =>
   `If that process is not Quorate, remove running/ and up.json in ${directory}.`
@@ -102,7 +105,7 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
     throw new UsageError(
       `Process ${up.pid} has the servers for ${local.inventory}. Wait for its end, or end it.`,
     )
-  const connection = await connectTo(session.environment, up).catch((error: Error) => {
+  const connection = await connectTo(session.environment, up, ownerKey(local)).catch((error: Error) => {
     error.message = `The local Temporal server of process ${up.pid} does not answer. ${ifStale(local)}`
     throw error
   })
@@ -136,7 +139,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   let withdraw = (): void => undefined
   try {
     const up = announcement('local', servers, inventory, environment)
-    connection = await connectTo(environment, up)
+    connection = await connectTo(environment, up, ownerKey(local))
     const open = await readOpenRuns(connection, local)
     forgetUnknown(session, open)
     const same = sameRun(session, open)
@@ -144,7 +147,11 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     const announce = (): (() => void) => (withdraw = announceUp(directory, up))
     if (works) {
       // The servers of one command would only begin a chain of changes, and take the lock for its snapshot.
-      const brief = purpose === 'keeps' ? {} : { QUORATE_CONTINUOUS_BACKUP: 'off' }
+      // Temporal's dev server has no login, so their worker admits only the starts that this user signs.
+      const brief =
+        purpose === 'keeps'
+          ? {}
+          : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_OWNER: ownerKey(local).publicKey }
       await servers.startWorker({ inventory, environment: { ...environment, ...brief }, signal })
       await untilAnswering(connection, open, signal)
       announce()

@@ -11,7 +11,7 @@ export interface ClientOptions {
   readonly by: string
   /** Has `TEMPORAL_ADDRESS` and the other settings. Default: the environment of the process. */
   readonly settings?: Readonly<Record<string, string | undefined>>
-  /** Signs decisions with the key in `file`, which the policy lists as `signer`. */
+  /** Signs starts and decisions with the key in `file`, which the policy lists as `signer`. */
   readonly key?: { readonly file: string; readonly signer: string }
 }
 
@@ -50,6 +50,8 @@ export interface DecisionOptions {
   readonly value?: JsonValue
   /** For `confirm`, if the step wants a text. */
   readonly typed?: string
+  /** For `approve`: approves alone, with emergency access. Needs a `comment`. */
+  readonly emergency?: true
 }
 
 export interface RunPlan {
@@ -96,4 +98,6 @@ export interface OpenQuestion {
   readonly ask?: number
   /** The sha256 of the run's program. */
   readonly hash: string
+  /** Under a policy: the data that an approval is bound to, such as the harm. */
+  readonly covers?: object
 }

@@ -4,6 +4,8 @@ import { endpointOf } from '../dsl/util/address.ts'
 import { proxyForGrpc } from '../dsl/util/proxy.ts'
 import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
 import { cloudUi } from '../dsl/pages/run-page.ts'
+import { type SignedStart, type StartProof, startStatement } from '../dsl/policy/signed.ts'
+import type { SigningKey } from './signing.ts'
 import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
@@ -18,6 +20,8 @@ export interface TemporalConnection {
   /** The task queue of the workers that take its runs. */
   readonly taskQueue: string
   readonly client: Client
+  /** Opens the keys that sign starts, alerts and cancellations. */
+  readonly keys?: () => ConnectionKeys
   /** Links into the Temporal UI, if its address is known. */
   readonly ui?: UiLinks
   /** Sends a request with a timeout. Throws `Unreachable` when nobody answers. */
@@ -25,7 +29,24 @@ export interface TemporalConnection {
   close(): Promise<void>
 }
 
+export interface ConnectionKeys {
+  /** A signer of the policy. */
+  readonly key?: SigningKey | undefined
+  /** The owner of the servers of `--local`. */
+  readonly owner?: SigningKey | undefined
+}
+
+/** Returns the memo that proves who starts a run. It is empty without keys. */
+export function proofOf(connection: TemporalConnection, start: SignedStart): { readonly proof?: StartProof } {
+  const { key, owner } = connection.keys?.() ?? {}
+  const { schedule } = start
+  if (!key && !owner && !schedule) return {}
+  const statement = startStatement(connection, start)
+  return { proof: { signature: key?.sign(statement), owner: owner?.sign(statement), schedule } }
+}
+
 export interface ConnectOptions {
+  readonly keys?: () => ConnectionKeys
   /** Applies when neither TEMPORAL_ADDRESS nor a profile sets an address. */
   readonly fallbackAddress?: string
   readonly fallbackNamespace?: string
@@ -62,6 +83,7 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
     namespace,
     taskQueue,
     client,
+    ...(options.keys && { keys: options.keys }),
     ...(uiUrl === undefined ? {} : { ui: uiLinks({ base: uiUrl, namespace, taskQueue }) }),
     async ask(request, timeoutMs = ANSWER_TIMEOUT_MS) {
       try {

@@ -2,13 +2,14 @@ import { randomUUID } from 'node:crypto'
 import { WorkflowUpdateFailedError } from '@temporalio/client'
 import type { UpdateName } from '../workflows/contract/ports.ts'
 import type { RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
+import { decisionStatement } from '../dsl/policy/signed.ts'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 import { isNotFound, Rejected, Unreachable } from './errors.ts'
 import type { SigningKey } from './signing.ts'
 
 export interface DecideOptions {
   /** Signs the decision. A policy with signers refuses unsigned decisions by default. */
-  readonly sign?: SigningKey
+  readonly sign?: SigningKey | undefined
   /** The run handles decisions with the same ID only once and repeats its answer. The default is a new ID. */
   readonly updateId?: string
 }
@@ -29,7 +30,7 @@ export async function decide(
   try {
     const run = sign && { id, key: await keyOf(connection, id) }
     return await connection.ask(() => {
-      const signed = run && { run, decision, update: updateId, atMs: Date.now(), argument }
+      const signed = run && decisionStatement({ run, decision, update: updateId, argument })
       const args: [UpdateArgument] = [signed ? { ...argument, signature: sign.sign(signed) } : argument]
       return handle.executeUpdate<UpdateAnswer, [UpdateArgument]>(decision, { args, updateId })
     }, DECISION_TIMEOUT_MS)
@@ -52,21 +53,32 @@ async function keyOf(connection: TemporalConnection, id: string): Promise<string
 }
 
 /** Binds a decision to the question and the program that the person saw. */
-export function boundTo(status: RunStatus | undefined): Pick<UpdateArgument, 'step' | 'ask' | 'hash'> {
+export function boundTo(
+  status: RunStatus | undefined,
+): Pick<UpdateArgument, 'step' | 'ask' | 'hash' | 'covers'> {
   if (status === undefined) return {}
   const { run, view } = status
-  const { ask, failure } = view.waiting ?? {}
+  const { ask, failure, covers } = view.waiting ?? {}
   return {
     ...(failure !== undefined && { step: failure.step }),
     ...(ask !== undefined && { ask }),
+    ...(covers && { covers }),
     ...(run.hash === '' ? {} : { hash: run.hash }),
   }
 }
 
-/** Cancels a run after its current step, without a rollback. The call may be repeated. */
-export async function cancelRun(connection: TemporalConnection, id: string): Promise<void> {
+/** Cancels a run after its current step, without a rollback. It first tells the run who does that. The call may be repeated. */
+export async function cancelRun(connection: TemporalConnection, id: string, by: string): Promise<void> {
+  const handle = connection.client.workflow.getHandle(id)
+  const { key } = connection.keys?.() ?? {}
   try {
-    await connection.ask(() => connection.client.workflow.getHandle(id).cancel())
+    const run = { id, key: await keyOf(connection, id) }
+    const signature = key?.sign(decisionStatement({ run, decision: 'cancel', update: '', argument: { by } }))
+    // A run that has ended takes no signal, but the server still accepts the request to cancel it.
+    await connection
+      .ask(() => handle.signal('cancelling', { by, signature }))
+      .catch((error: unknown) => isNotFound(error) || Promise.reject(error))
+    await connection.ask(() => handle.cancel())
   } catch (error) {
     if (isNotFound(error)) throw new Rejected(`There is no open run ${id}: it has ended, or never existed.`)
     throw error

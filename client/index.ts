@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
 import { openConnection } from './connection.ts'
-import { cancelRun, decide } from './decide.ts'
+import { cancelRun, decide, type DecideOptions } from './decide.ts'
 import { Rejected } from './errors.ts'
 import { planText, readPlan } from './plan-file.ts'
 import { planRun } from './plan-run.ts'
@@ -19,8 +19,8 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
   if (!by) throw new Rejected('`connect` needs "by": the person or program that the record will name.')
   if (key && !existsSync(key.file))
     throw new Rejected(`${key.file} does not exist. \`quorate key\` creates a key.`)
-  const signed = key ? { sign: openSigningKey(key.file, key.signer) } : {}
-  const connection = await openConnection({ environment: settings })
+  const signed: DecideOptions = key ? { sign: openSigningKey(key.file, key.signer) } : {}
+  const connection = await openConnection({ environment: settings, keys: () => ({ key: signed.sign }) })
   const start = (request: Omit<StartRequest, 'by'>, { reason, wait = false, key: once }: StartOptions = {}) =>
     startRun(connection, {
       ...request,
@@ -51,11 +51,19 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
     },
     async decide({ id, waiting }, decision, options = {}) {
       if (waiting === undefined) throw new Rejected(`${id} did not wait for a decision when it was read.`)
-      const { step, ask, hash } = waiting
-      const argument = { ...options, step, ...(ask !== undefined && { ask }), hash, by, door: 'api' }
+      const { step, ask, hash, covers } = waiting
+      const argument = {
+        ...options,
+        step,
+        ...(ask !== undefined && { ask }),
+        hash,
+        ...(covers && { covers }),
+        by,
+        door: 'api',
+      }
       return (await decide(connection, id, decision, argument, signed)).message
     },
-    cancel: (id) => cancelRun(connection, id),
+    cancel: (id) => cancelRun(connection, id, by),
     close: () => connection.close(),
   }
 }
@@ -95,6 +103,7 @@ function runOf({ id, runbook, open, phase, status, ending }: RunSnapshot): Curre
           offers: waiting.offers,
           ...(waiting.ask !== undefined && { ask: waiting.ask }),
           hash: status.run.hash,
+          ...(waiting.covers && { covers: waiting.covers }),
         },
       }),
     ...(ending &&

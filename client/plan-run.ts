@@ -2,7 +2,7 @@ import { ApplicationFailure } from '@temporalio/common'
 import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan.ts'
-import { type TemporalConnection, requireWorker } from './connection.ts'
+import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { Rejected } from './errors.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
@@ -26,11 +26,12 @@ export async function planRun(
   await requireWorker(connection)
   const type: PlanWorkflow = 'quoratePlan'
   const request: PlanRequest = { runbook, inputs }
-  const memo: RunMemo = { by }
+  const id = newRunId(`plan-${runbook}`, cluster)
+  const memo: RunMemo = { by, ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }) }
   const handle = await connection.ask(() =>
     connection.client.workflow.start(type, {
       taskQueue: connection.taskQueue,
-      workflowId: newRunId(`plan-${runbook}`, cluster),
+      workflowId: id,
       args: [request],
       workflowTaskTimeout,
       memo: { ...memo },

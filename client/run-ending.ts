@@ -70,4 +70,4 @@ function applicationEnding(cause: Error): RunEnding {
 const isEndType = (type: unknown): type is EndType => typeof type === 'string' && Object.hasOwn(phases, type)
 
 const terminated = (reason: string): string =>
-  `Terminated in Temporal${reason === '' || reason === 'Workflow execution terminated' ? '' : ` (${reason})`}. The step under way may be incomplete.`
+  `Terminated in Temporal by an unknown person${reason === '' || reason === 'Workflow execution terminated' ? '' : ` (${reason})`}. The step under way may be incomplete.`

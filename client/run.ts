@@ -25,6 +25,8 @@ export interface RunSummary {
   readonly startedMs: number
   readonly endedMs?: number
   readonly by?: string
+  /** The signer who vouches for `by`. Without one, the name is only claimed. */
+  readonly signer?: string
   /** The last phase that the worker reported, or the outcome of a closed run. */
   readonly phase?: RunPhase
   /** Somebody terminated it in Temporal. Its phase is `failed`. */
@@ -239,6 +241,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     startedMs: startTime.getTime(),
     ...(closeTime !== undefined && { endedMs: closeTime.getTime() }),
     ...(typeof by === 'string' ? { by } : {}),
+    ...(typeof memo?.['signer'] === 'string' && { signer: memo['signer'] }),
     ...(cluster !== undefined && { cluster }),
     ...(typeof memo?.['lock'] === 'string' && { lock: memo['lock'] }),
     ...(typeof memo?.['thread'] === 'string' && { thread: memo['thread'] }),

@@ -1,7 +1,8 @@
 import { ScheduleAlreadyRunning, ScheduleNotFoundError, ScheduleOverlapPolicy } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
-import { defaultTaskQueue, type TemporalConnection, requireWorker } from './connection.ts'
+import { defaultTaskQueue, proofOf, type TemporalConnection, requireWorker } from './connection.ts'
+import { scheduleRequester } from '../dsl/policy/signed.ts'
 import { Rejected } from './errors.ts'
 import { stateWords } from './phase-words.ts'
 import { summarizeRun } from './run.ts'
@@ -27,6 +28,10 @@ export interface ScheduleView extends ScheduleTimes {
   readonly runbook: string
   readonly paused: boolean
   readonly by?: string
+  /** "" without a cluster. Missing for a schedule of 0.2.0 or earlier, which workers cannot admit. */
+  readonly cluster?: string
+  /** The key that signed the schedule. */
+  readonly signer?: string
   readonly nextMs?: number
   /** The ID of the last run that it started. */
   readonly lastRun?: string
@@ -48,7 +53,9 @@ export async function createSchedule(
   await requireWorker(connection)
   const { name, runbook, inputs, by, everyMs, cron = [] } = request
   const { taskQueue } = connection
-  const memo: RunMemo = { by: `schedule ${name}, made by ${by}`, wait: true }
+  const schedule = { name, by, everyMs, cron }
+  const proof = proofOf(connection, { id: name, kind: 'run', runbook, inputs, by, schedule })
+  const memo: RunMemo = { by: scheduleRequester(schedule), wait: true, ...proof }
   const creating = () =>
     connection.client.schedule.create({
       scheduleId: prefix + name,
@@ -69,6 +76,8 @@ export async function createSchedule(
       memo: {
         runbook,
         by,
+        cluster: typeof inputs['cluster'] === 'string' ? inputs['cluster'] : '',
+        ...(proof.proof?.signature && { signer: proof.proof.signature.signer }),
         taskQueue,
         ...(everyMs !== undefined && { everyMs }),
         ...(cron.length > 0 && { cron: [...cron] }),
@@ -88,7 +97,7 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
   return connection.ask(async () => {
     const found: ScheduleView[] = []
     for await (const { scheduleId, memo = {}, state, info } of connection.client.schedule.list()) {
-      const { runbook, by, everyMs, cron, taskQueue = defaultTaskQueue } = memo
+      const { runbook, by, cluster, signer, everyMs, cron, taskQueue = defaultTaskQueue } = memo
       if (!scheduleId.startsWith(prefix) || taskQueue !== connection.taskQueue) continue
       const last = info.recentActions.at(-1)?.action.workflow.workflowId
       const next = info.nextActionTimes[0]?.getTime()
@@ -97,6 +106,8 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
         runbook: typeof runbook === 'string' ? runbook : '',
         paused: state.paused,
         ...(typeof by === 'string' && { by }),
+        ...(typeof cluster === 'string' && { cluster }),
+        ...(typeof signer === 'string' && { signer }),
         ...(typeof everyMs === 'number' && { everyMs }),
         ...(Array.isArray(cron) && { cron: cron.map(String) }),
         ...(next !== undefined && { nextMs: next }),

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Alert, AlertTarget } from '../dsl/alerts/alert.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import { alertStatement } from '../dsl/policy/signed.ts'
 import { canonicalText } from '../dsl/util/canonical.ts'
 import type { TemporalConnection } from './connection.ts'
 
@@ -16,13 +17,17 @@ export async function sendAlerts(
   target: AlertTarget,
   alerts: readonly Alert[],
 ): Promise<void> {
+  const { key } = connection.keys?.() ?? {}
+  const signed = alerts.map((alert) =>
+    key ? { ...alert, signature: key.sign(alertStatement(connection, target.cluster, alert)) } : alert,
+  )
   await connection.ask(() =>
     connection.client.workflow.signalWithStart('quorateAlerts', {
       taskQueue: connection.taskQueue,
       workflowId: alertsId(target),
       args: [target],
       signal: 'alerts',
-      signalArgs: [alerts],
+      signalArgs: [signed],
       workflowTaskTimeout,
       staticSummary: `the alerts on ${target.cluster}`,
     }),

@@ -1,17 +1,16 @@
 import { createPublicKey, sign } from 'node:crypto'
-import { type SignedDecision, signedText } from '../dsl/policy/signed-decision.ts'
-import type { DecisionSignature } from '../workflows/contract/run-api.ts'
+import { type Signature, signedText, type Statement } from '../dsl/policy/signed.ts'
 import { Rejected } from './errors.ts'
 import { openKeyFile } from './key-file.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
-/** Signs decisions for the people whom the policy lists under this signer. Keep the key secret. */
+/** Signs starts and decisions for the people whom the policy lists under this signer. Keep the key secret. */
 export interface SigningKey {
   /** The signer's name under `signers` in the policy. */
   readonly signer: string
   /** The public key in the policy's format: `ed25519:` and 32 bytes in base64. */
   readonly publicKey: string
-  readonly sign: (decision: Omit<SignedDecision, 'signer'>) => DecisionSignature
+  readonly sign: (statement: Statement, atMs?: number) => Signature
 }
 
 /** Opens the key in a PEM file, readable by its owner only. The first call creates it. Throws `Rejected`. */
@@ -21,10 +20,10 @@ export function openSigningKey(path: string, signer: string): SigningKey {
   return {
     signer,
     publicKey: `ed25519:${Buffer.from(x, 'base64url').toString('base64')}`,
-    sign: (decision) => ({
+    sign: (statement, atMs = Date.now()) => ({
       signer,
-      atMs: decision.atMs,
-      value: sign(null, Buffer.from(signedText({ ...decision, signer })), key).toString('base64'),
+      atMs,
+      value: sign(null, Buffer.from(signedText(statement, { signer, atMs })), key).toString('base64'),
     }),
   }
 }

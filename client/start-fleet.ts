@@ -1,5 +1,5 @@
 import type { FleetRequest, RunMemo } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, requireWorker } from './connection.ts'
+import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
@@ -7,17 +7,19 @@ import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 export async function startFleet(
   connection: TemporalConnection,
   request: FleetRequest,
-  memo: RunMemo,
+  memo: RunMemo & { readonly by: string },
 ): Promise<string> {
   await requireWorker(connection)
   const { runbook, clusters } = request
+  const id = newRunId(`${runbook}-fleet`, undefined)
+  const proof = proofOf(connection, { id, kind: 'fleet', runbook: '', inputs: { ...request }, by: memo.by })
   const handle = await connection.ask(() =>
     connection.client.workflow.start('quorateFleet', {
       taskQueue: connection.taskQueue,
-      workflowId: newRunId(`${runbook}-fleet`, undefined),
+      workflowId: id,
       args: [request],
       workflowTaskTimeout,
-      memo: { ...memo },
+      memo: { ...memo, ...proof },
       staticSummary: `${runbook} on ${[clusters].flat().join(', ')}`,
     }),
   )

@@ -1,7 +1,7 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
-import { type TemporalConnection, requireWorker } from './connection.ts'
+import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { runIdOf } from './run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
@@ -36,6 +36,14 @@ export async function startRun(connection: TemporalConnection, request: StartReq
   const { runbook, inputs, cluster, key, override = [], ...others } = request
   const memo: RunMemo = { wait: false, ...others, ...(override.length > 0 && { override }) }
   const workflowId = key === undefined ? newRunId(runbook, cluster) : runIdOf(runbook, cluster, key)
+  const proof = proofOf(connection, {
+    id: workflowId,
+    kind: 'run',
+    runbook,
+    inputs,
+    by: request.by,
+    override,
+  })
   try {
     await connection.ask(() =>
       connection.client.workflow.start(runbook, {
@@ -44,7 +52,7 @@ export async function startRun(connection: TemporalConnection, request: StartReq
         workflowIdReusePolicy: 'REJECT_DUPLICATE',
         args: [inputs],
         workflowTaskTimeout,
-        memo: { ...memo },
+        memo: { ...memo, ...proof },
         staticSummary: cluster === undefined ? runbook : `${runbook} on ${cluster}`,
       }),
     )

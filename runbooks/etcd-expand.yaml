@@ -58,8 +58,9 @@ checks:
 
 steps:
   - id: consent
-    if: inputs.ask
     approve:
+      inAdvance: '!inputs.ask'
+      covers: { harm: disruption }
       message: |
         Grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
 
@@ -80,6 +81,7 @@ steps:
         if: steps.listens.peerPort != "open"
         steps:
           - approve:
+              covers: { harm: outage }
               message: >-
                 ${{ vars.first.name }}, the only member of ${{ inputs.cluster }}, does not listen on its real peer
                 address. Restart it? The cluster is down until it is back.

@@ -69,6 +69,7 @@ steps:
     name: ${{ inputs.cluster }} does not answer while a member is defragmented
     if: steps.before.margin < 1
     approve:
+      covers: { harm: outage }
       message: |
         ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and needs all of them. It may not answer
         while a member rewrites its database of up to ${{ asBytes(steps.before.dbSizeBytes) }}. Each gigabyte takes

@@ -41,8 +41,9 @@ checks:
 
 steps:
   - id: consent
-    if: inputs.ask
     approve:
+      inAdvance: '!inputs.ask'
+      covers: { harm: disruption }
       message: >
         Move ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }}? While each member is down, the margin is
         ${{ steps.plan.lowest }}.

@@ -47,6 +47,7 @@ steps:
     name: ${{ inputs.cluster }} does not answer while its only member restarts
     if: steps.before.voters == 1
     approve:
+      covers: { harm: outage }
       message: |
         ${{ inputs.cluster }} has only one member. It does not answer while this member restarts, which takes some
         seconds and happens up to twice. Change its address now?

@@ -70,6 +70,13 @@ steps:
     name: 'recover (way: ${{ vars.way }})'
     if: '!vars.asksLater'
     approve:
+      covers:
+        harm: '${{ vars.way == "start" ? "change" : "data-loss" }}'
+        source: >-
+          ${{ vars.way == "survivor" ? steps.survey.survivor.host :
+          steps.survey.snapshot.host + ":" + steps.survey.snapshot.path }}
+        revision: '${{ vars.way == "survivor" ? steps.survey.survivor.revision : steps.survey.snapshot.revision }}'
+        knownRevision: '${{ steps.survey.whyRevisionUnknown == "" ? steps.survey.knownRevision : -1 }}'
       message: >
         ${{ steps.survey.summary }}
 

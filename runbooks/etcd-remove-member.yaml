@@ -70,6 +70,7 @@ steps:
     name: accept the loss of the writes that only ${{ vars.old.host }} has
     if: steps.old.ownWrites != ""
     approve:
+      covers: { harm: disruption }
       message: |
         ${{ steps.old.ownWrites }} **Writes that only this data has will be lost** to ${{ inputs.cluster }}, which is at
         revision ${{ steps.before.revision }}. Their number is unknown. The directory is set aside on

@@ -63,8 +63,9 @@ checks:
 
 steps:
   - id: consent
-    if: inputs.ask
     approve:
+      inAdvance: '!inputs.ask'
+      covers: { harm: disruption }
       message: >
         Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (margin now: ${{ steps.before.margin }},
         lowest on the way: ${{ steps.plan.lowest }})?

@@ -90,6 +90,7 @@ steps:
   - id: consent
     name: bring ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys back
     approve:
+      covers: { harm: change }
       message: >
         Keys of **${{ inputs.cluster }}** will come back from this state: ${{ steps.found.point.text }}
 

@@ -131,15 +131,21 @@ steps:
       lost: >-
         ${{ vars.unknown == "" ? string(vars.behind) + " revisions, " + vars.upTo + "." :
         "an unknown number of revisions" + vars.atLeast + ". " + vars.unknown }}
+      newest: '${{ steps.survey.whyRevisionUnknown == "" ? steps.survey.knownRevision : -1 }}'
       alarm: ''
   - id: consent
     name: accept the loss of writes after the snapshot
-    if: '!inputs.approved || !steps.ahead.sent.hashed || vars.isShort'
     onFailure: rollback
     always:
       - if: outcome in ["aborted", "cancelled"]
         uses: snapshot.discard
     approve:
+      inAdvance: inputs.approved && steps.ahead.sent.hashed && !vars.isShort
+      covers:
+        harm: data-loss
+        source: ${{ vars.named }}
+        revision: ${{ steps.ahead.revision }}
+        knownRevision: ${{ vars.newest }}
       message: >
         ${{ inputs.compare ? steps.survey.summary : '' }}
 
@@ -216,6 +222,10 @@ steps:
           revision: ${{ steps.ahead.snapshot.revision }}
           bumpBy: ${{ steps.ahead.bumpBy }}
           owner: ${{ steps.survey.owner }}
+          loss:
+            source: ${{ vars.named }}
+            revision: ${{ steps.ahead.revision }}
+            knownRevision: ${{ vars.newest }}
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
         undo: dir.deactivate
       - id: allow

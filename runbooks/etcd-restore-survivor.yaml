@@ -85,6 +85,7 @@ steps:
     set:
       member: ${{ vars.data.member }}
       loss: ${{ steps.left.lossByHost[vars.host] }}
+      newest: '${{ steps.left.whyRevisionUnknown == "" ? steps.left.knownRevision : -1 }}'
   # The run cannot tell which data is right, and the new cluster can use the data of only one member.
   - name: choose between data that differs
     if: inputs.host == "" && steps.left.differ != ""
@@ -126,13 +127,18 @@ steps:
     onFailure: rollback
   - id: consent
     name: accept the loss of newer writes
-    if: '!inputs.approved'
     always: # After a no, a person decides whether the members start again.
       - if: outcome != "done" && inputs.identity == "new"
         uses: snapshot.discard
         with:
           hosts: ${{ steps.plan.hosts }}
     approve:
+      inAdvance: inputs.approved
+      covers:
+        harm: data-loss
+        source: ${{ vars.host }}
+        revision: ${{ steps.tried.revision }}
+        knownRevision: ${{ vars.newest }}
       message: >
         **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision
         ${{ steps.tried.revision }}, ${{ steps.tried.keys }} keys, log up to index ${{ vars.data.index }} of term
@@ -179,6 +185,10 @@ steps:
       - id: force
         uses: survivor.force
         with:
+          loss:
+            source: ${{ vars.host }}
+            revision: ${{ steps.tried.revision }}
+            knownRevision: ${{ vars.newest }}
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
         timeout: 1h
         noReturn: >-

@@ -105,6 +105,10 @@ steps:
         with:
           hosts: ${{ steps.fits.hosts }}
     approve:
+      covers:
+        harm: data-loss
+        source: ${{ steps.made.host }}:${{ steps.made.path }}
+        revision: ${{ steps.ahead.revision }}
       message: >
         **${{ inputs.cluster }} will go back to this state:** ${{ steps.made.point.text }}
 

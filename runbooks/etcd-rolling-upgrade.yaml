@@ -74,9 +74,10 @@ steps:
     steps:
       - id: last # The version of the cluster rises with the last member, so a person can check the others first.
         if: >-
-          inputs.ask && steps.before.voters > 1 && steps.ready.kind == "minor" &&
+          steps.before.voters > 1 && steps.ready.kind == "minor" &&
           member.name == steps.ready.order[steps.ready.order.size() - 1].name
         approve:
+          inAdvance: '!inputs.ask'
           message: >
             ${{ member.name }} is the last member of ${{ inputs.cluster }} that runs ${{ member.version }}.
             Upgrade it to ${{ inputs.version }}, too?

@@ -52,8 +52,9 @@ checks:
 
 steps:
   - id: consent
-    if: inputs.ask
     approve:
+      inAdvance: '!inputs.ask'
+      covers: { harm: disruption }
       message: |
         Shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
 

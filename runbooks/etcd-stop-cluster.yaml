@@ -21,9 +21,10 @@ checks:
 steps:
   - id: consent
     name: ${{ inputs.cluster }} does not answer until it is started again
-    if: '!inputs.approved'
     onFailure: fail
     approve:
+      inAdvance: inputs.approved
+      covers: { harm: outage }
       message: '**All members of ${{ inputs.cluster }} will be stopped**, after a backup. etcd-recover starts them again.'
   - id: backup
     name: take a backup of the present

@@ -112,6 +112,7 @@ steps:
       - set:
           missing: ${{ steps.plan.left }}
           unknown: ${{ steps.plan.snapshotUnknown }}
+          revisionKept: '${{ vars.way == "survivor" ? steps.survey.survivor.revision : steps.survey.snapshot.revision }}'
           bare: ${{ steps.plan.seats.map(s, !(s.host in steps.before.planes), s.host) }}
       - id: prepared
         name: restore the snapshot beside the data
@@ -148,9 +149,9 @@ steps:
             onFailure: rollback
           - set:
               unknown: ${{ steps.ahead.sent.unknown }}
+              revisionKept: ${{ steps.ahead.revision }}
       - id: consent
         name: 'restore the control plane (way: ${{ vars.way }})'
-        if: '!inputs.approved'
         onFailure: rollback
         always:
           - if: outcome in ["aborted", "cancelled"] && vars.way == "snapshot"
@@ -158,6 +159,14 @@ steps:
             with:
               hosts: ${{ steps.plan.hosts }}
         approve:
+          inAdvance: inputs.approved
+          covers:
+            harm: data-loss
+            source: >-
+              ${{ vars.way == "survivor" ? steps.survey.survivor.host : vars.path != "" ? vars.host + ":" + vars.path :
+              steps.survey.snapshot.host + ":" + steps.survey.snapshot.path }}
+            revision: ${{ vars.revisionKept }}
+            knownRevision: '${{ steps.survey.whyRevisionUnknown == "" ? steps.survey.knownRevision : -1 }}'
           message: >
             ${{ steps.survey.summary }}
 

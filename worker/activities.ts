@@ -24,6 +24,8 @@ import type {
   MarksRequest,
 } from '../workflows/contract/lock.ts'
 import type {
+  DecisionCheck,
+  DecisionVerdict,
   EvidenceRequest,
   FleetLoaded,
   FleetLoadRequest,
@@ -33,11 +35,14 @@ import type {
 } from '../workflows/contract/run-api.ts'
 import type {
   ActionRequest,
+  ElsewhereRequest,
   MonitorRequest,
   NoticeResult,
   UnmetPrecondition,
 } from '../workflows/contract/ports.ts'
 import type { PreflightRequest } from '../workflows/contract/preflight.ts'
+import { checkDecision } from './admission/decisions.ts'
+import type { Gate } from './admission/gate.ts'
 import { beginFleet, type BeginOptions, beginRun } from './begin-run.ts'
 import type {
   ClusterRequest,
@@ -68,6 +73,7 @@ export interface ActivityOptions extends BeginOptions {
   readonly recovery: (key: string) => Promise<Recovery | undefined>
   /** Receives a line for each notice without a step that was not delivered. */
   readonly say: (line: string) => void
+  readonly gate: Gate
   readonly hooks?: readonly AroundStep[]
 }
 
@@ -75,6 +81,8 @@ type ActionActivity = (request: ActionRequest) => Promise<Json>
 
 export interface OwnActivities {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
+  readonly 'quorate.decision': (check: DecisionCheck) => Promise<DecisionVerdict>
+  readonly 'quorate.ticket': (request: ElsewhereRequest) => Promise<void>
   readonly 'quorate.notify': (request: NotifyRequest) => Promise<NoticeResult>
   readonly 'quorate.opening': (request: OpeningRequest) => Promise<FoundOpening>
   readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
@@ -101,8 +109,45 @@ export function createActivities(
   const actions = [...options.catalogue].map(
     ([name, action]) => [name, activityFor(action, options)] as const,
   )
+  const { gate } = options
+  const own = ownActivities(options)
+  /** Runs one of the engine's activities after the gate has passed it. */
+  const gated =
+    <Input, Output>(activity: (input: Input) => Promise<Output>, check: (input: Input) => Promise<void>) =>
+    (input: Input) =>
+      withRedaction(() => check(input)).then(() => activity(input))
+  const monitor = ({ cluster, probe, run }: MonitorRequest) =>
+    gate.clusters([cluster], probe ? run.key : undefined)
   return {
     ...Object.fromEntries(actions),
+    // The activities that stay as they are reach no host, and read nothing of the audit log.
+    ...own,
+    'quorate.recovery': gated(own['quorate.recovery'], (key) => gate.ownRecord(key)),
+    'quorate.evidence': gated(own['quorate.evidence'], ({ key }) => gate.ownRecord(key)),
+    'quorate.marks': gated(own['quorate.marks'], (request) =>
+      gate.clusters(
+        request.clusters,
+        request.op === 'look' || request.op === 'await' ? undefined : request.memo.key,
+      ),
+    ),
+    'quorate.changes': gated(own['quorate.changes'], (cluster) => gate.continuousBackup(cluster)),
+    'quorate.probe': gated(own['quorate.probe'], monitor),
+    'quorate.watch': gated(own['quorate.watch'], monitor),
+    'quorate.preview': gated(own['quorate.preview'], (request) => gate.preview(request)),
+    'quorate.preflight': gated(own['quorate.preflight'], (request) => gate.preflight(request)),
+    'quorate.cluster': gated(own['quorate.cluster'], ({ cluster, carries }) =>
+      gate.clusters([cluster], carries && (carries.key ?? '')),
+    ),
+  }
+}
+
+function ownActivities(options: ActivityOptions): OwnActivities {
+  const tellEverybody = async (request: NotifyRequest) =>
+    notify({ ...request, to: await options.channels().then(Object.keys, () => []) }, options)
+  return {
+    'quorate.decision': (check) =>
+      withRedaction(() => checkDecision(options.authority, check, tellEverybody)),
+    'quorate.ticket': (request) => withRedaction(() => options.gate.useTicket(request)),
     // The hash covers the loaded program, so nothing may be redacted. Programs with secrets are refused instead.
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
@@ -140,20 +185,23 @@ async function notify(
   { channels, ui, recordUrl, say }: ActivityOptions,
 ): Promise<NoticeResult> {
   const result = await notifyChannels(request, channels, { ui: ui.base === '' ? undefined : ui, recordUrl })
-  if (request.event !== undefined)
+  if (request.name !== undefined)
     for (const { channel, reason } of result.failed)
-      say(`${channel} was not told of ${JSON.stringify(request.run.id)} (${request.event}): ${reason}`)
+      say(
+        `${channel} was not told of ${JSON.stringify(request.run.id)} (${request.event ?? request.name}): ${reason}`,
+      )
   return result
 }
 
 function activityFor(
   action: Action,
-  { environment, client, marks, hooks = [] }: ActivityOptions,
+  { environment, client, marks, gate, hooks = [] }: ActivityOptions,
 ): ActionActivity {
-  const perform: ActionActivity = async (request) => {
+  const perform = async (request: ActionRequest, admitted: Pick<Attempt, 'approvals'>): Promise<Json> => {
     const context = Context.current()
     const attempt: Attempt = {
-      ...attemptOf(request, client, context),
+      ...attemptOf(request, client, context, gate),
+      ...admitted,
       whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
     }
     try {
@@ -162,10 +210,13 @@ function activityFor(
       throw afterShutdown(error)
     }
   }
-  return (request) => withHooks(hooks, { action, request }, () => perform(request))
+  return async (request) => {
+    const admitted = await withRedaction(() => gate.action(action, request))
+    return withHooks(hooks, { action, request }, () => perform(request, admitted))
+  }
 }
 
-function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Context): Attempt {
+function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Context, gate: Gate): Attempt {
   const { workflowExecution, activityId, taskQueue } = context.info
   const run = workflowExecution?.workflowId ?? ''
   return {
@@ -176,7 +227,7 @@ function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Contex
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
-    callExternalActivity: (call, signal) => runElsewhere(client, taskQueue, call, signal),
+    callExternalActivity: (call, signal) => runElsewhere({ client, taskQueue, gate }, call, signal),
   }
 }
 

@@ -1,5 +1,6 @@
 import { lockLabel } from '../dsl/program/lock.ts'
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
+import { identityText } from '../dsl/policy/person.ts'
 import type { RunRow } from '../audit/record/store.ts'
 import { type Recovery, recoveryLines } from '../dsl/inventory/recovery.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
@@ -21,7 +22,7 @@ export async function announceTerminated(
 ): Promise<void> {
   if (began === undefined || (ended?.outcome !== 'terminated' && ended?.outcome !== 'timedOut')) return
   if (Date.now() - ended.endedMs > newsMs) return
-  const { runbook, hash, cluster, title, by } = began
+  const { runbook, hash, cluster, title } = began
   const locked = cluster ?? (began.lock && lockLabel(began.lock))
   const recovery = began.recovers && (await readRecovery())
   const request: NotifyRequest = {
@@ -29,7 +30,7 @@ export async function announceTerminated(
     event: 'failed',
     name: 'end',
     step: '',
-    text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${by}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
+    text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${identityText(began)}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
   }
   await client.workflow
     .start<ElsewhereWorkflow>('quorateActivity', {

@@ -1,9 +1,7 @@
-import { activityInfo } from '@temporalio/activity'
 import type { Client } from '@temporalio/client'
 import type { Environment } from '../activities/engine/action/environment.ts'
 import { InputError } from '../activities/common/failure.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
-import { render } from '../dsl/expression/expression.ts'
 import { limits } from '../dsl/expression/functions/work.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { catalogueId, reportPage, type UiPaths } from '../dsl/pages/run-page.ts'
@@ -17,6 +15,11 @@ import type { FleetLoaded, FleetLoadRequest, LoadedRun, LoadRequest } from '../w
 import { isFromCatalogue } from '../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../workflows/contract/notices.ts'
 import type { Channels } from './channels.ts'
+import { admit } from './admission/admit.ts'
+import type { Authority } from './admission/authority.ts'
+import { identify, type Starter } from './admission/identify.ts'
+import { targetOf, targetOfRun } from '../dsl/policy/permit.ts'
+import { clusterOf } from '../audit/record/from-run.ts'
 import { checkStart } from './check-start.ts'
 import { readPlanPin, requireSameLock } from './plan-pin.ts'
 import { loadFleet } from './fleet.ts'
@@ -31,8 +34,9 @@ export interface BeginOptions {
   readonly client: Client
   /** Directories with runbooks. */
   readonly runbooks: readonly string[]
-  /** Reads the policy. Without one, everybody may decide. */
+  /** Reads the policy for a start. Throws `InputError` if it is invalid. */
   readonly policy: () => Promise<Policy | undefined>
+  readonly authority: Authority
   readonly heartbeatTimeoutMs: number
   /** Tells whether the server has the search attributes of runs. */
   readonly attributes: () => Promise<boolean>
@@ -49,11 +53,12 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   const { catalogue, environment, runbooks: directories } = options
   const { runbook, inputs, planId } = request
   if (isFromCatalogue(request.run.id)) await renewLinks(options)
+  const starter = await identify(options.authority, await options.policy(), request)
   const inventory = await environment.inventory()
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
-  const begun = await withContext(loaded, request, options)
+  const begun = await withContext(loaded, request.run, starter, options)
   const run: LoadedRun = {
     ...begun,
     ...(await checkStart(begun, request.run.id, { ...options, inventory })),
@@ -63,11 +68,16 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   }
   const pin = run.plan ?? request.plan
   if (pin?.lock !== undefined) requireSameLock(pin, run)
-  const recorded = await recordBeginning(
-    isChecked || run.lock ? { ...run, preflight: true } : run,
-    request,
-    environment,
-  )
+  const admission = await admit(options.authority, {
+    run: request.run,
+    starter,
+    loaded: isChecked || run.lock ? { ...run, preflight: true } : run,
+    given: inputs,
+    target: targetOfRun(run, clusterOf(run), inventory),
+    inventory,
+    catalogue,
+  })
+  const recorded = await recordBeginning(admission, request, options)
   if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
   return recorded
 }
@@ -82,32 +92,55 @@ const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
 /** Loads the runbook of a fleet, checks the request, and records the beginning. Throws `InputError`. */
 export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
   const { catalogue, environment, runbooks: directories } = options
+  const { input: inputs, run } = request
+  const starter = await identify(
+    options.authority,
+    await options.policy(),
+    { ...request, runbook: '', inputs },
+    true,
+  )
   const inventory = await environment.inventory()
-  const { loaded, ...fleet } = await loadFleet({ input: request.input, directories, catalogue, inventory })
-  const run = await withContext(loaded, request, options)
-  return { ...fleet, loaded: await recordBeginning(run, request, environment) }
+  const { loaded: first, ...fleet } = await loadFleet({ input: inputs, directories, catalogue, inventory })
+  const loaded = await withContext(first, run, starter, options)
+  const named = targetOfRun(loaded, undefined, inventory)
+  const target = targetOf({ ...named, clusters: [...named.clusters, ...fleet.clusters] }, inventory)
+  const admission = await admit(options.authority, {
+    run,
+    starter,
+    loaded,
+    given: inputs,
+    target,
+    inventory,
+    catalogue,
+  })
+  return { ...fleet, loaded: await recordBeginning(admission, request, options) }
 }
 
 /** Adds the person who started the run, the policy, and the settings of this worker. */
 export async function withContext(
   loaded: Loaded,
-  { by, run, overrides }: Pick<LoadRequest, 'by' | 'run' | 'overrides'>,
+  run: LoadRequest['run'],
+  { by: person, signer, policy, overrides, isRequest }: Starter,
   options: BeginOptions,
 ): Promise<LoadedRun> {
-  const { client, attributes, heartbeatTimeoutMs, policy: readPolicy, ui, recordUrl } = options
+  const { attributes, heartbeatTimeoutMs, ui, recordUrl } = options
   refuseSecrets(loaded)
   options.refuseOutdated?.(Object.keys(loaded.program.actions))
-  const [person, policy] = await Promise.all([by ?? starterOf(client, run), readPolicy()])
+  // The person who confirms a request becomes its requester.
+  const requester = isRequest ? 'the requester' : person
   const unmet = [
-    ...new Set(unanswerable(loaded.program, policy, person)),
+    ...new Set(unanswerable(loaded.program, policy, requester)),
     ...invalidTimes(loaded.program.steps, loaded.inputs, Date.now()),
-    ...(overrides && policy !== undefined && isUnnamed(person) ? [needsName('An override')] : []),
+    ...(overrides.length > 0 && policy !== undefined && isUnnamed(requester)
+      ? [needsName('An override')]
+      : []),
   ]
   if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was touched.`)
   return {
     ...loaded,
     ...(policy !== undefined && { policy }),
     by: person,
+    ...(signer !== undefined && { signer }),
     attributes: await attributes(),
     heartbeatTimeoutMs,
     evidence: true,
@@ -148,18 +181,6 @@ function refuseSecrets({ program, inputs }: Loaded): void {
 }
 
 /** Returns true if the run changes its cluster, and the inventory has `probe: true` for it. */
-function wantsProbe({ program, inputs }: Loaded, { clusters }: Inventory): boolean {
-  if (program.cluster === undefined || program.effect === 'read') return false
-  const cluster = render(program.cluster, { inputs, vars: {}, steps: {} })
-  return typeof cluster === 'string' && clusters[cluster]?.probe === true
-}
-
-/** Returns the identity of the client that started the run, from the first event of its history. */
-async function starterOf(client: Client, run: LoadRequest['run']): Promise<string> {
-  const { history } = await client.workflowService.getWorkflowExecutionHistory({
-    namespace: activityInfo().workflowNamespace ?? 'default',
-    execution: { workflowId: run.id, runId: run.key },
-    maximumPageSize: 1,
-  })
-  return history?.events?.[0]?.workflowExecutionStartedEventAttributes?.identity || 'someone'
+function wantsProbe(loaded: Loaded, { clusters }: Inventory): boolean {
+  return loaded.program.effect !== 'read' && clusters[clusterOf(loaded) ?? '']?.probe === true
 }

@@ -18,6 +18,8 @@ export interface Configuration {
   readonly actions: readonly string[]
   /** The file that says who may decide. Without it everybody may. */
   readonly policy?: string
+  /** The public key of the only user who may start runs. `--local` sets it. */
+  readonly owner?: string
   /** The file of rules for alerts. Workers read its `silences`. */
   readonly alerts?: string
   readonly stateDirectory: string
@@ -92,6 +94,7 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     runbooks: data.QUORATE_RUNBOOKS.map((path) => resolve(directory, path)),
     actions: data.QUORATE_ACTIONS.map((path) => resolve(directory, path)),
     ...(data.QUORATE_POLICY !== undefined && { policy: resolve(directory, data.QUORATE_POLICY) }),
+    ...(data.QUORATE_OWNER !== undefined && { owner: data.QUORATE_OWNER }),
     ...(data.QUORATE_ALERTS !== undefined && { alerts: resolve(directory, data.QUORATE_ALERTS) }),
     stateDirectory,
     audit,
@@ -146,6 +149,7 @@ const settings = z.object({
   QUORATE_RUNBOOKS: paths,
   QUORATE_ACTIONS: paths,
   QUORATE_POLICY: z.string().optional(),
+  QUORATE_OWNER: z.string().optional(),
   QUORATE_ALERTS: z.string().optional(),
   QUORATE_STATE: z.string().optional(),
   QUORATE_AUDIT: z.string().optional(),

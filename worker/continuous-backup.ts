@@ -10,6 +10,8 @@ import { messageOf } from '../dsl/util/text.ts'
 import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
 import type { NotifyRequest } from '../workflows/contract/notices.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
+import type { Gate } from './admission/gate.ts'
+import { ticketOf } from './admission/identify.ts'
 import { ownLocks } from './holder.ts'
 
 /** Joins the continuous backup with Temporal. */
@@ -65,6 +67,7 @@ async function keepStarting(options: ContinuousStarting, signal: AbortSignal): P
 
 export interface ChangesOptions {
   readonly client: Client
+  readonly gate: Gate
   readonly environment: EtcdEnvironment
   readonly notify: (request: NotifyRequest) => Promise<unknown>
   readonly say: (line: string) => void
@@ -72,7 +75,7 @@ export interface ChangesOptions {
 
 /** The activity `quorate.changes`. */
 export async function storeChanges(cluster: string, options: ChangesOptions): Promise<void> {
-  const { client, environment, notify, say } = options
+  const { environment, notify, say } = options
   const context = Context.current()
   const { cancellationSignal: signal, info } = context
   const run = { id: continuousBackupId(cluster), key: '', runbook: 'continuous backup', hash: '', cluster }
@@ -85,22 +88,23 @@ export async function storeChanges(cluster: string, options: ChangesOptions): Pr
       const name = `${run.id}/${Date.now()}`
       notify({ run, step: '', text, name, ...(isBad && { event: 'failed' }) }).catch(() => undefined)
     },
-    takeSnapshot: (reason) => startSnapshot(client, info.taskQueue, cluster, reason),
+    takeSnapshot: (reason) => startSnapshot(options, info.taskQueue, cluster, reason),
   })
   signal.throwIfAborted()
 }
 
 async function startSnapshot(
-  client: Client,
+  { client, gate }: ChangesOptions,
   taskQueue: string,
   cluster: string,
   reason: string,
 ): Promise<boolean> {
   if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
-  const memo: RunMemo = { by: 'continuous backup', reason, wait: true }
+  const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
   try {
     // The ID is the same for a minute, so two workers start one run.
     const workflowId = `etcd-backup-${cluster}-${Math.floor(Date.now() / 60_000).toString(36)}`
+    await gate.issueTicket(ticketOf(workflowId, 'etcd-backup', { cluster }))
     await client.workflow.start('etcd-backup', {
       workflowId,
       taskQueue,

@@ -8,6 +8,7 @@ import {
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
 import type { ExternalActivityCall } from '../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../activities/common/failure.ts'
+import type { Gate } from './admission/gate.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../workflows/contract/ports.ts'
 
@@ -16,12 +17,12 @@ import type { ElsewhereRequest, ElsewhereWorkflow } from '../workflows/contract/
  * first, or waits for it. After a failure it runs the activity again.
  */
 export async function runElsewhere(
-  client: Client,
-  taskQueue: string,
+  { client, taskQueue, gate }: { readonly client: Client; readonly taskQueue: string; readonly gate: Gate },
   { key, ...request }: ExternalActivityCall,
   signal: AbortSignal,
 ): Promise<Json> {
   const workflowId = `quorate-activity/${key}`
+  await gate.issueTicket({ id: workflowId, request })
   const handle = await client.workflow
     .start<ElsewhereWorkflow>('quorateActivity', {
       taskQueue,

@@ -91,8 +91,12 @@ export interface OwnLocks {
   knows(run: Pick<LockMemo, 'run' | 'key'>): Promise<boolean>
 }
 
-/** The locks of clusters that the runs of a task queue hold. */
-export const ownLocks = (client: Client, taskQueue: string): OwnLocks => ({
+/** The locks of clusters that the runs of a task queue hold. `counts` leaves out those of runs that were not admitted. */
+export const ownLocks = (
+  client: Client,
+  taskQueue: string,
+  counts?: (key: string, cluster: string) => Promise<boolean>,
+): OwnLocks => ({
   async clusters() {
     const prefix = lockId({ cluster: '' })
     const query = `WorkflowType = "quorateLock" AND ExecutionStatus = "Running" AND TaskQueue = ${JSON.stringify(taskQueue)}`
@@ -101,7 +105,10 @@ export const ownLocks = (client: Client, taskQueue: string): OwnLocks => ({
       if (workflowId.startsWith(prefix)) clusters.push(workflowId.slice(prefix.length))
     return clusters
   },
-  holder: async (cluster) => (await openLock(client, { cluster }))?.memo,
+  async holder(cluster) {
+    const memo = (await openLock(client, { cluster }))?.memo
+    return memo && (await counts?.(memo.key, cluster)) === false ? undefined : memo
+  },
   // The server refuses a run ID that is no UUID.
   knows: async ({ run, key }) =>
     /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(key) &&

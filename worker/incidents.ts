@@ -1,7 +1,10 @@
 import { InputError } from '../activities/common/failure.ts'
 import { clusterNamed } from '../activities/common/look-up.ts'
 import { secrets } from '../activities/common/redact/secrets.ts'
-import { alertNames, requesterOf } from '../dsl/alerts/alert.ts'
+import { alertNames } from '../dsl/alerts/alert.ts'
+import { inspection, targetOf } from '../dsl/policy/permit.ts'
+import { admit } from './admission/admit.ts'
+import { identifyAlerts } from './admission/identify.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { whyNotUnattended } from '../dsl/alerts/unattended.ts'
 import { compileRunbook } from '../dsl/compile/compile.ts'
@@ -21,7 +24,13 @@ export async function beginIncident(
   options: BeginOptions,
 ): Promise<LoadedRun> {
   const { environment, catalogue } = options
-  const { alerts } = secrets.json({ alerts: given })
+  const { alerts } = secrets.json({ alerts: given.map(({ signature: _signature, ...alert }) => alert) })
+  const proven = await identifyAlerts(options.authority, await options.policy(), {
+    run,
+    cluster,
+    alerts: given,
+  })
+  const starter = { ...proven, by: secrets.text(proven.by) }
   const inventory = await environment.inventory()
   let kind: string | undefined
   try {
@@ -37,8 +46,18 @@ export async function beginIncident(
     title: `Alert ${alertNames(alerts)}`,
   }
   const loaded = { program, inputs: { cluster }, hash: hashOf(program) }
-  const begun = await withContext(loaded, { run, by: requesterOf(alerts) }, options)
-  return recordBeginning({ ...begun, alerts }, { run }, environment)
+  const begun = { ...(await withContext(loaded, run, starter, options)), alerts }
+  const target = targetOf({ runbook: inspection, clusters: [cluster] }, inventory)
+  const admission = await admit(options.authority, {
+    run,
+    starter,
+    loaded: begun,
+    given: {},
+    target,
+    inventory,
+    catalogue,
+  })
+  return recordBeginning(admission, { run }, options)
 }
 
 function diagnosis(action: string, catalogue: Catalogue): Program {

@@ -13,3 +13,19 @@ export async function loadPolicy(file: string | undefined): Promise<Policy | und
   if (!checked.ok) throw invalidFile('The policy', file, text, checked.problems)
   return checked.value
 }
+
+/** Returns a reader of the policy as it was last valid. It parses the file only when its text has changed. */
+export function keepPolicy(
+  file: string | undefined,
+  first: Policy | undefined,
+): () => Promise<Policy | undefined> {
+  let last = { text: '', policy: first }
+  return async () => {
+    const text =
+      file === undefined ? '' : await readSettingsFile('The policy', file, '').catch(() => last.text)
+    if (text === last.text) return last.policy
+    const checked = readPolicy(file ?? '', text)
+    last = { text, policy: checked.ok ? checked.value : last.policy }
+    return last.policy
+  }
+}

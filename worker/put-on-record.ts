@@ -1,6 +1,8 @@
 import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../activities/engine/action/record.ts'
 import { programText, runBegan, evidenceEvent } from '../audit/record/from-run.ts'
+import type { Admission } from './admission/admit.ts'
+import type { Authority } from './admission/authority.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../workflows/contract/run-api.ts'
 
 /** Records the questions and decisions of a run. */
@@ -12,22 +14,24 @@ export async function recordEvidence(
 }
 
 /**
- * Records the beginning of a run. Errors are ignored: the first step fails if the record is still down, and a worker
- * adds the missing event later.
+ * Records the beginning of a run and its admission. Without an admission, errors are ignored: the first step fails if
+ * the record is still down, and a worker adds the missing event later.
  */
 export async function recordBeginning(
-  loaded: LoadedRun,
+  { loaded, events }: Admission,
   { run, reason }: Pick<LoadRequest, 'run' | 'reason'>,
-  { record }: { readonly record: RecordPort },
+  {
+    environment: { record },
+    authority: { ledger },
+  }: { readonly environment: { readonly record: RecordPort }; readonly authority: Authority },
 ): Promise<LoadedRun> {
   try {
     const program = await record.putBlob(programText(loaded))
-    const at = new Date().toISOString()
-    await record.append([
-      runBegan({ whose: run, loaded, program, at, ...(reason !== undefined && { reason }) }),
-    ])
-  } catch {
-    // The first step reports the error.
+    const began = runBegan({ whose: run, loaded, program, at: new Date().toISOString(), reason })
+    await record.append([began, ...events])
+    if (events.length > 0) ledger.remember(run.key, [began, ...events], loaded.program)
+  } catch (error) {
+    if (events.length > 0) throw error
   }
   return loaded
 }

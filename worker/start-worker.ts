@@ -27,7 +27,11 @@ import { learnChannels, learnInventory } from './known-secrets.ts'
 import { Marks } from './marks.ts'
 import { notifyChannels } from './notify.ts'
 import { type OpenRecord, openRecord } from './open-record.ts'
-import { loadPolicy } from './policy.ts'
+import { keepPolicy, loadPolicy } from './policy.ts'
+import type { Policy } from '../dsl/policy/policy.ts'
+import type { Authority } from './admission/authority.ts'
+import { Gate } from './admission/gate.ts'
+import { Ledger } from './admission/ledger.ts'
 import { loadOwn } from './own-actions.ts'
 import { ownRunbooks } from './runbooks.ts'
 import { searchAttributes } from './search-attributes.ts'
@@ -72,7 +76,8 @@ export async function startWorker(
 ): Promise<RunningWorker> {
   const say = (line: string): void => log('warn', line)
   const inventory = await loadInventory(configuration.inventory)
-  policyWarnings(await loadPolicy(configuration.policy)).forEach(say)
+  const policy = await loadPolicy(configuration.policy)
+  policyWarnings(policy).forEach(say)
   await loadAlertRules(configuration.alerts)
   const places = secretPlaces(variables, inventory, await channelsOf(configuration))
   for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
@@ -80,7 +85,7 @@ export async function startWorker(
   const connection = await connect(configuration.temporal)
   try {
     const record = await openRecord(configuration, say, watching?.record)
-    return await serve(configuration, { connection, record, say, log, watching }).catch(
+    return await serve(configuration, { connection, record, policy, say, log, watching }).catch(
       async (error: unknown) => {
         await record.close()
         throw error
@@ -95,6 +100,7 @@ export async function startWorker(
 interface Serving {
   readonly connection: NativeConnection
   readonly record: OpenRecord
+  readonly policy: Policy | undefined
   readonly say: (line: string) => void
   readonly log: WorkerLog
   readonly watching: Watching | undefined
@@ -102,7 +108,7 @@ interface Serving {
 
 async function serve(
   configuration: Configuration,
-  { connection, record, say, log, watching }: Serving,
+  { connection, record, policy, say, log, watching }: Serving,
 ): Promise<RunningWorker> {
   const {
     temporal,
@@ -130,7 +136,19 @@ async function serve(
     ? { ...plain, hosts: (current) => watching.hosts(plain.hosts(current)) }
     : plain
   const client = new Client({ connection, namespace })
-  const marks = new Marks(environment, ownLocks(client, taskQueue))
+  const authority: Authority = {
+    client,
+    audience: { namespace, taskQueue },
+    ledger: new Ledger(record, configuration.breakGlass !== undefined),
+    inventory: () => environment.inventory(),
+    policy: keepPolicy(configuration.policy, policy),
+    owner: configuration.owner,
+  }
+  const gate = new Gate(authority, say)
+  const marks = new Marks(
+    environment,
+    ownLocks(client, taskQueue, (key, cluster) => gate.mayMark(key, cluster)),
+  )
   const { alerts: file } = configuration
   const silences = file === undefined ? [] : [new Silences({ file, client, environment, say })]
   const attributes = searchAttributes(connection, temporal)
@@ -168,6 +186,7 @@ async function serve(
         configuration.continuousBackup
           ? storeChanges(cluster, {
               client,
+              gate,
               environment,
               say,
               notify: (request) =>
@@ -177,6 +196,8 @@ async function serve(
             })
           : undefined,
       marks,
+      authority,
+      gate,
       refuseOutdated,
       hooks: [
         stopping.hook,

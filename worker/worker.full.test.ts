@@ -15,6 +15,8 @@ import { endOf, quiet, serverOf, workflowBundle } from '../test/replay/temporal-
 import type { RunResult, RunStatus } from '../workflows/contract/run-api.ts'
 import { actionFrom } from '../activities/custom/custom-action.ts'
 import { readOwnAction } from '../dsl/compile/own-action.ts'
+import { Gate } from './admission/gate.ts'
+import { Ledger } from './admission/ledger.ts'
 import { createActivities } from './activities.ts'
 import { workflowTime } from './workflow-time.ts'
 import { unrecorded } from '../activities/engine/action/record.ts'
@@ -117,6 +119,16 @@ function drainAction() {
 
 function workerOf(taskQueue: string): Promise<Worker> {
   const actions = [lingering, drainAction()]
+  // Without a policy, nothing asks the ledger or the inventory.
+  const unused = () => Promise.reject(new Error('A worker without a policy admits no runs.'))
+  const authority = {
+    client: env.client,
+    audience: { namespace: 'default', taskQueue },
+    ledger: new Ledger({ port: unrecorded, archive: unused }, false),
+    inventory: unused,
+    policy: async () => undefined,
+    owner: undefined,
+  }
   return workflowBundle().then((bundle) =>
     Worker.create({
       connection: env.nativeConnection,
@@ -135,6 +147,8 @@ function workerOf(taskQueue: string): Promise<Worker> {
         }),
         client: env.client,
         policy: () => Promise.resolve(undefined),
+        authority,
+        gate: new Gate(authority, () => undefined),
         runbooks: [directory],
         heartbeatTimeoutMs: 5000,
         channels: () => Promise.resolve({}),

@@ -1,4 +1,5 @@
 import type { GuardName } from '../../dsl/policy/guards.ts'
+import type { Harm } from '../../dsl/program/harm.ts'
 
 // Each class stands for one decision of the caller. `execute.ts` maps them to Temporal's failures.
 
@@ -14,14 +15,21 @@ export class RefusedError extends Error {
   readonly guard: GuardName | undefined
   /** The name of the action's precondition that does not hold, if it was one. */
   readonly precondition: string | undefined
+  /** The harm that lacks an approval, if that is the reason. */
+  readonly needs: Harm | undefined
 
   constructor(
     message: string,
-    options: ErrorOptions & { readonly guard?: GuardName; readonly precondition?: string } = {},
+    options: ErrorOptions & {
+      readonly guard?: GuardName
+      readonly precondition?: string
+      readonly needs?: Harm
+    } = {},
   ) {
     super(message, options)
     this.guard = options.guard
     this.precondition = options.precondition
+    this.needs = options.needs
   }
 }
 

@@ -54,6 +54,7 @@ function prepared(own: OwnAction, inputs: Values): PreparedAction {
   return {
     run: (context) => perform(own, inputs, context),
     oneChange: true,
+    ...(own.harm && { harm: { kind: own.harm } }),
     ...(own.spec.effect === 'disrupt' && cluster !== '' && { disrupts: { cluster, host } }),
   }
 }

@@ -55,9 +55,11 @@ async function beginning(
       name: 'run.refused',
       data: { runbook, ...request },
     }
+  // Anybody who can act as a worker can write a history, so only a worker's own event says that a name is verified.
+  const { signer: _signer, ...run } = loaded.run
   return runBegan({
     whose: { id: workflow, key },
-    loaded: loaded.run,
+    loaded: run,
     program: await store.putBlob(programText(loaded.run)),
     at: iso(loaded.atMs),
     reason: request.reason,

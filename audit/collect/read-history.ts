@@ -1,4 +1,5 @@
 import { defaultPayloadConverter } from '@temporalio/common'
+import { identityText } from '../../dsl/policy/person.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { isRecord, type Json, recordOf } from '../../dsl/util/json.ts'
 import type {
@@ -41,30 +42,37 @@ export function readHistory(executions: readonly Execution[]): ReadHistory | und
   const scheduled = scheduledActivities(events)
   const loaded = loadedIn(events, scheduled)
   const startedMs = timeOf(first)
+  const evidence = scheduled.flatMap(({ name, input }) =>
+    name === 'quorate.evidence' && isEvidence(input) ? input.entries : [],
+  )
   // A cancelled run describes its final state in its memo.
   const outcome: unknown = lastMemo(events, 'outcome')
   return {
     startedMs,
     ...(loaded !== undefined && { loaded }),
     request: requestIn(first),
-    evidence: scheduled.flatMap(({ name, input }) =>
-      name === 'quorate.evidence' && isEvidence(input) ? input.entries : [],
-    ),
+    evidence,
     status: closing.status,
     ended: {
       ...closing.ended,
-      ...(closing.ended.outcome === 'cancelled' && { message: cancelledText(events, outcome) }),
+      ...(closing.ended.outcome === 'cancelled' && { message: cancelledText(events, outcome, evidence) }),
       startedMs,
       endedMs: timeOf(last),
     },
   }
 }
 
-function cancelledText(events: readonly HistoryEvent[], outcome: unknown): string {
+function cancelledText(
+  events: readonly HistoryEvent[],
+  outcome: unknown,
+  evidence: readonly EvidenceEntry[],
+): string {
+  if (typeof outcome === 'string' && evidence.some((entry) => entry.kind === 'cancel' && entry.by))
+    return outcome
   const identity = events.flatMap(
     (event) => event.workflowExecutionCancelRequestedEventAttributes?.identity || [],
   )[0]
-  return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}${identity ? `\nThe request to cancel came from ${identity}.` : ''}`
+  return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}\nThe request to cancel came from ${identityText({ by: identity ?? '' })}.`
 }
 
 function requestIn({
@@ -139,7 +147,7 @@ function closingOf(event: HistoryEvent): Closing | undefined {
   const terminated = event.workflowExecutionTerminatedEventAttributes
   if (terminated) {
     const { reason, identity } = terminated
-    const message = `Terminated in Temporal by ${identity || 'an unknown person'}${reason ? ` (${reason})` : ''}. The step under way may be incomplete.`
+    const message = `Terminated in Temporal by ${identityText({ by: identity ?? '' })}${reason ? ` (${reason})` : ''}. The step under way may be incomplete.`
     return { status: 'TERMINATED', ended: ending('terminated', message) }
   }
   if (event.workflowExecutionTimedOutEventAttributes)

@@ -1,6 +1,7 @@
+import type { AuditEvent, EventName } from './event.ts'
 import type { Notes } from './notes.ts'
 import type { Row } from './sql.ts'
-import type { Checkpoint, Store, StoredCheckpoint } from './store.ts'
+import type { Checkpoint, RunKind, Store, StoredCheckpoint } from './store.ts'
 
 /** A store that can also be sealed, verified and cleaned up. */
 export interface Archive extends Store, RawRecord {
@@ -9,6 +10,10 @@ export interface Archive extends Store, RawRecord {
   /** Several machines can reach it. */
   readonly isShared: boolean
   readonly notes: Notes
+  /** The kinds of all runs. */
+  runKinds(): Promise<readonly RunKind[]>
+  /** Reads the events of a run that have one of these names, in order. */
+  eventsNamed(run: string, names: readonly EventName[]): Promise<readonly AuditEvent[]>
   /**
    * Adds the next checkpoint to the chain over all runs. `make` returns a checkpoint about `run`, or undefined when none
    * is needed. Other processes that add checkpoints wait meanwhile. A checkpoint of the kind `removed` also deletes the

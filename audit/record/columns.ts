@@ -65,6 +65,7 @@ function searchable(event: AuditEvent): Searchable {
     const { by, runbook, reason } = event.data
     return { person: by, runbook, words: [event.workflow, runbook, reason] }
   }
+  if (event.name === 'run.admitted') return { person: event.data.by }
   if (event.name === 'run.ended') return { outcome: event.data.outcome, words: [event.data.message] }
   if (event.name === 'person.decided' || event.name === 'person.refused')
     return { person: personOf(event.data.entry) }

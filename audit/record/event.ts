@@ -1,4 +1,8 @@
 import type { Alert } from '../../dsl/alerts/alert.ts'
+import type { DecisionName } from '../../dsl/policy/decision-names.ts'
+import type { RunTarget } from '../../dsl/policy/permit.ts'
+import type { Requirement, Standing } from '../../dsl/policy/rules.ts'
+import type { Harm } from '../../dsl/program/harm.ts'
 import type { Json } from '../../dsl/program/program.ts'
 
 /**
@@ -9,6 +13,8 @@ import type { Json } from '../../dsl/program/program.ts'
 /** An intent ends in `.begun`. Each way it can end has a name of its own. */
 export const eventNames = [
   'run.began',
+  'run.requested',
+  'run.admitted',
   'run.refused',
   'run.ended',
   'run.cancelAsked',
@@ -35,6 +41,7 @@ export const eventNames = [
   'person.decided',
   'person.refused',
   'person.unanswered',
+  'decision.checked',
   'history.copied',
   'record.bypassed',
 ] as const
@@ -72,6 +79,8 @@ interface EventOf<Name extends EventName> {
 /** The data of each event. `events-page.ts` explains them all. */
 export interface EventData {
   readonly 'run.began': RunBegan
+  readonly 'run.requested': RunAdmitted
+  readonly 'run.admitted': RunAdmitted
   readonly 'run.refused': Pick<RunBegan, 'runbook' | 'inputs' | 'by' | 'reason'>
   readonly 'run.ended': RunEnded
   readonly 'run.cancelAsked': Evidence
@@ -112,6 +121,7 @@ export interface EventData {
   readonly 'person.decided': Evidence
   readonly 'person.refused': Evidence
   readonly 'person.unanswered': Evidence
+  readonly 'decision.checked': DecisionChecked
   readonly 'history.copied': {
     readonly status: string
     readonly executions: readonly {
@@ -135,6 +145,7 @@ export interface RunBegan {
   readonly inputs: Json
   readonly inventory?: Json
   readonly by: string
+  readonly signer?: string
   readonly reason?: string
   readonly cluster?: string
   readonly lock?: {
@@ -145,6 +156,33 @@ export interface RunBegan {
   readonly policy?: Json
   readonly recovers?: true
   readonly alerts?: readonly Alert[]
+}
+
+export interface RunAdmitted {
+  readonly kind: 'run' | 'plan' | 'fleet' | 'incident'
+  readonly by: string
+  readonly signer?: string | undefined
+  readonly standing?: Standing | undefined
+  readonly claimedBy?: string | undefined
+  readonly rule?: string | undefined
+  readonly parent?: string
+  readonly adoptedBy?: string
+  readonly target: RunTarget
+  readonly overrides: readonly string[]
+  readonly requirements: readonly Requirement[]
+  readonly digest?: string
+}
+
+export interface DecisionChecked {
+  readonly decision: DecisionName
+  readonly by: string
+  readonly signer?: string | undefined
+  readonly update: string
+  readonly step?: string | undefined
+  readonly harm?: Harm | undefined
+  readonly overrides?: string | undefined
+  readonly starts?: string | undefined
+  readonly emergency?: true | undefined
 }
 
 export type RunOutcome =

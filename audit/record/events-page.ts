@@ -37,6 +37,21 @@ const commandEnded = {
   error: 'why the command has no successful outcome',
 }
 const call = { call: 'the call of etcd’s API' }
+const signer = 'the signer of the policy who vouches for `by`; without one, the name is only claimed'
+const admission = {
+  kind: '`run`, `plan`, `fleet` or `incident`',
+  by: 'the requester',
+  signer,
+  standing: 'for a start without a person: `schedule`, `alert` or `continuous-backup`',
+  claimedBy: 'for a confirmed request: the name that it gave',
+  rule: 'the rule under `allow` that permits the start',
+  parent: 'the key of the fleet or incident that started the run',
+  adoptedBy: 'the administrator who adopted a run that was already open',
+  target: 'the `runbook`, `clusters` and `hosts` that the permission was checked for',
+  overrides: 'the guards that the run may override',
+  requirements: 'the rules under `require` that apply',
+  digest: 'sha256 of the inputs and of the parts of the inventory that the run may read',
+}
 
 const events: { readonly [Name in EventName]: EventDoc<Name> } = {
   'run.began': {
@@ -49,6 +64,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       inputs: 'validated inputs, including defaults; a selection of hosts as the list of their names',
       inventory: 'the parts of the inventory that expressions of the run may read',
       by: 'the person who started the run',
+      signer,
       reason: 'the reason given',
       recovers: '`true` if the runbook may recover a cluster',
       alerts:
@@ -58,8 +74,16 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       policy: 'the policy at the start of the run: who may decide',
     },
   },
+  'run.requested': {
+    when: 'The start was not signed, so the run waits for a confirmation.',
+    data: admission,
+  },
+  'run.admitted': {
+    when: 'A worker admitted the run. Only then do workers execute its steps.',
+    data: admission,
+  },
   'run.refused': {
-    when: 'The run could not begin, because the runbook is unknown or an input is invalid.',
+    when: 'The run could not begin: the runbook is unknown, an input is invalid, or the policy does not permit it.',
     data: {
       runbook: 'the requested runbook',
       inputs: 'inputs as given',
@@ -155,6 +179,20 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
   'person.decided': { when: 'A person decided.', data: evidence },
   'person.refused': { when: 'A person’s decision was refused.', data: evidence },
   'person.unanswered': { when: 'Nobody answered in time.', data: evidence },
+  'decision.checked': {
+    when: 'In an admitted run, a worker found a decision permitted. The executor counts only these approvals.',
+    data: {
+      decision: 'the decision, such as `approve`',
+      by: 'the person who decided',
+      signer,
+      update: 'the ID of the update; empty for an approval in advance',
+      step: 'the step that asked',
+      harm: 'the harm that an approval covers: `cluster`, `kind`, `source`, `revision`, `knownRevision`',
+      overrides: 'the guard that an approval overrides',
+      starts: 'sha256 of the runbook and inputs that an incident may start after the approval',
+      emergency: '`true` if the person approved alone, with emergency access',
+    },
+  },
   'history.copied': {
     when: 'The run ended, and Temporal’s history was copied into the record.',
     data: {

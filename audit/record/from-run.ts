@@ -17,7 +17,7 @@ export interface RunStart {
   readonly whose: RunRef
   readonly loaded: Pick<
     LoadedRun,
-    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'policy' | 'recovers' | 'lock' | 'alerts'
+    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'signer' | 'policy' | 'recovers' | 'lock' | 'alerts'
   >
   /** Digest of the blob with `programText`. */
   readonly program: string
@@ -49,6 +49,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       inputs,
       ...(loaded.inventory && { inventory: loaded.inventory }),
       by,
+      ...(loaded.signer !== undefined && { signer: loaded.signer }),
       ...(reason === undefined || reason === '' ? {} : { reason }),
       ...(cluster !== undefined && { cluster }),
       ...(loaded.lock && { lock }),
@@ -86,7 +87,7 @@ function nameOf(entry: EvidenceEntry): Extract<EventName, `person.${string}` | '
 }
 
 /** Renders the program's cluster from the run's inputs. */
-function clusterOf({ program, inputs }: RunStart['loaded']): string | undefined {
+export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inputs'>): string | undefined {
   if (program.cluster === undefined) return undefined
   try {
     const name = render(program.cluster, { inputs, vars: {}, steps: {} })

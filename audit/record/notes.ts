@@ -12,7 +12,7 @@ export interface Notes {
   add(topic: NoteTopic, note: string): Promise<void>
 }
 
-export type NoteTopic = 'inventory' | 'seal-key'
+export type NoteTopic = 'inventory' | 'seal-key' | `once/${string}`
 
 export interface StoredNote {
   /** Counts the notes of a topic from 1, in the order in which readers see them. */

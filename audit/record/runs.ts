@@ -1,6 +1,13 @@
 import type { AuditEvent } from './event.ts'
 import { type Database, number, parseStored, type Row, text, type Value } from './sql.ts'
-import { type Checkpoint, type RunPage, type RunQuery, type RunRow, StoreError } from './store.ts'
+import {
+  type Checkpoint,
+  type RunKind,
+  type RunPage,
+  type RunQuery,
+  type RunRow,
+  StoreError,
+} from './store.ts'
 
 /** Reads a page of runs, newest first. No table holds the runs: a run exists when it has a first event. */
 export async function runsPage(database: Database, query: RunQuery): Promise<RunPage> {
@@ -28,6 +35,14 @@ export async function runsPage(database: Database, query: RunQuery): Promise<Run
   }
 }
 
+export async function runKinds(database: Database): Promise<readonly RunKind[]> {
+  const rows = await database.read(
+    `select distinct runbook, coalesce(cluster, '') as cluster from events where words is not null and runbook is not null`,
+    [],
+  )
+  return rows.map((row) => ({ runbook: text(row, 'runbook'), cluster: text(row, 'cluster') }))
+}
+
 /** Details that the database looks up only for the runs on the page. */
 const columns = [
   '(select max(m.seq) from events m where m.run = p.run) as events',
@@ -47,7 +62,7 @@ interface Filters {
 
 /** Filters with subqueries, so that the database does not run one query per run. */
 function filters(query: RunQuery): Filters {
-  const { run, cluster, runbook, person, outcome, sinceMs, untilMs, text: search } = query
+  const { run, cluster, runbook, person, outcome, sinceMs, untilMs, text: search, among } = query
   const listed = 'f.run in (select x.run from events x where x.words is not null and'
   const ended = 'select x.run from events x where x.words is not null and x.outcome is not null'
   const pattern =
@@ -58,6 +73,16 @@ function filters(query: RunQuery): Filters {
     [`${listed} x.runbook = ?)`, runbook],
     ['f.run in (select x.run from events x where x.person = ?)', person],
     outcome === 'open' ? [`f.run not in (${ended})`] : [`${listed} x.outcome = ?)`, outcome],
+    ...(among === undefined
+      ? []
+      : [
+          [
+            `${listed} (x.runbook, coalesce(x.cluster, '')) in (values ${['(?, ?)', ...among.map(() => '(?, ?)')].join(', ')}))`,
+            '',
+            '',
+            ...among.flatMap((kind) => [kind.runbook, kind.cluster]),
+          ] as const,
+        ]),
     ['f.at >= ?', sinceMs === undefined ? undefined : new Date(sinceMs).toISOString()],
     ['f.at < ?', untilMs === undefined ? undefined : new Date(untilMs).toISOString()],
     [

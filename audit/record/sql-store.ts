@@ -3,7 +3,7 @@ import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
 import { createNotes } from './notes.ts'
-import { runsPage } from './runs.ts'
+import { runKinds, runsPage } from './runs.ts'
 import { type Database, parseStored, type Row, statement, text, type Value } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
@@ -56,8 +56,13 @@ export function createSqlStore(database: Database): Archive {
       return content
     },
     runs: (query = {}) => runsPage(database, query),
+    runKinds: () => runKinds(database),
     async *events(run) {
       for await (const row of eventRows(run)) yield storedEvent(database, row)
+    },
+    async eventsNamed(run, names) {
+      const sql = `select text, hash from events where run = ? and name in (${names.map(() => '?').join(', ')}) order by seq`
+      return (await database.read(sql, [run, ...names])).map((row) => storedEvent(database, row).event)
     },
     async *checkpoints(run, after) {
       for await (const row of checkpointRows(run, after)) yield storedCheckpoint(database, row)

@@ -48,9 +48,17 @@ export interface RunQuery {
   readonly untilMs?: number | undefined
   /** Text in the run's ID, runbook, cluster, reason or final message. */
   readonly text?: string | undefined
+  /** Only runs of these kinds. */
+  readonly among?: readonly RunKind[] | undefined
   readonly limit?: number | undefined
   /** `next` of the previous page. */
   readonly after?: string | undefined
+}
+
+/** A runbook on a cluster. `cluster` is "" for runs without one. */
+export interface RunKind {
+  readonly runbook: string
+  readonly cluster: string
 }
 
 export interface RunPage {

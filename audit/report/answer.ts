@@ -1,7 +1,8 @@
+import { assuranceOf } from '../../dsl/policy/person.ts'
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import { lossWording, type Recovery, wordingText } from '../../dsl/inventory/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import type { EventData, RunBegan, RunEnded } from '../record/event.ts'
+import type { EventData, RunAdmitted, RunBegan, RunEnded } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'
 import type { RunSummaryFacts, StepReport } from './model.ts'
 
@@ -12,6 +13,7 @@ export interface RunFacts {
   readonly firstMs: number
   lastMs: number
   began?: RunBegan | EventData['run.refused']
+  admission?: RunAdmitted
   ended?: RunEnded
   cancelAsked: boolean
   plan?: string
@@ -19,15 +21,23 @@ export interface RunFacts {
 }
 
 export function answerOf(
-  { run, workflow, began, ended, firstMs, lastMs, cancelAsked, plan }: RunFacts,
+  { run, workflow, began, admission, ended, firstMs, lastMs, cancelAsked, plan }: RunFacts,
   steps: readonly StepReport[],
   availability: Availability | undefined,
   recovery: Recovery | undefined,
 ): RunSummaryFacts {
+  // The person who confirmed a request is its requester.
+  const requester = admission && {
+    by: admission.by,
+    ...(admission.signer !== undefined && { signer: admission.signer }),
+  }
   return {
     run,
     workflow,
     ...began,
+    ...requester,
+    assurance: assuranceOf(requester ?? began ?? { by: '' }),
+    admission,
     startedMs: ended?.startedMs ?? firstMs,
     endedMs: ended?.endedMs ?? lastMs,
     outcome: ended?.outcome ?? 'open',

@@ -1,6 +1,6 @@
 import { availabilityIn } from '../../dsl/inventory/availability.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
-import type { AuditEvent } from '../record/event.ts'
+import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
 import { answerOf, type RunFacts } from './answer.ts'
 import { attemptsCollector, type Limits, momentOf, selectSteps } from './attempts.ts'
@@ -47,6 +47,7 @@ export function reportBuilder(limits: Limits = everything) {
   const recovering = new RecoveryCollector()
   const incident = incidentCollector()
   const guards: GuardReport[] = []
+  const checked: DecisionChecked[] = []
   const bypassed: Bypassed[] = []
   const repeated: Repeated[] = []
   let history: Report['history']
@@ -67,6 +68,12 @@ export function reportBuilder(limits: Limits = everything) {
       case 'run.began':
       case 'run.refused':
         facts.began ??= event.data
+        return
+      case 'run.admitted':
+        facts.admission = event.data
+        return
+      case 'decision.checked':
+        checked.push(event.data)
         return
       case 'run.ended':
         facts.ended = event.data
@@ -123,7 +130,8 @@ export function reportBuilder(limits: Limits = everything) {
       if (facts === undefined) return undefined
       const all = attempts.all()
       const steps = selectSteps(all, limits.steps)
-      const decisions = people.all()
+      // The executor of such a run has relied on the worker's checks only.
+      const decisions = people.all(facts.admission?.rule === undefined ? undefined : checked)
       const measured = availabilityIn({ availability: facts.ended?.availability ?? facts.measured })
       const change = cluster.change()
       const recovery =

@@ -10,12 +10,12 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'run.began',
     { by: 'anna', runbook: 'etcd-recover', cluster: 'prod', reason: 'two\nmembers lost' },
-    'anna started etcd-recover on prod: two members lost',
+    'anna (unverified) started etcd-recover on prod: two members lost',
   ],
   [
     'run.refused',
     { by: 'anna', runbook: 'etcd-recovr', inputs: {}, reason: 'disk full' },
-    'anna could not start etcd-recovr (reason given: disk full)',
+    'anna (unverified) could not start etcd-recovr (reason given: disk full)',
   ],
   ['run.ended', { ...ended, outcome: 'done', message: '' }, 'the run ended: done (3 min 20 s)'],
   [
@@ -23,7 +23,25 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { ...ended, outcome: 'rolledBack', message: 'No quorum' },
     'the run ended: rolled back (3 min 20 s): No quorum',
   ],
-  ['run.cancelAsked', { entry: {} }, 'somebody cancelled the run in Temporal'],
+  ['run.requested', { by: 'anna' }, 'the start is not signed, so the run waits for a confirmation'],
+  [
+    'run.admitted',
+    { by: 'anna', signer: 'chat', rule: 'all' },
+    'a worker admitted the run of anna (verified), by the rule "all"',
+  ],
+  ['run.admitted', { by: 'anna', adoptedBy: 'ben' }, 'ben (unverified) adopted the run of anna (unverified)'],
+  [
+    'decision.checked',
+    {
+      decision: 'approve',
+      by: 'ben',
+      signer: 'ben',
+      harm: { cluster: 'prod', kind: 'outage' },
+      emergency: true,
+    },
+    'the policy permits "approve" by ben (verified), for an outage of prod, with EMERGENCY ACCESS',
+  ],
+  ['run.cancelAsked', { entry: {} }, 'an unknown person cancelled the run'],
   ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run follows the plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],
   ['action.begun', { effect: 'disrupt', with: {}, undo: false }, 'etcd.remove: started (disrupt)'],
@@ -96,14 +114,18 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { entry: { summary: 'Remove etcd-3', message: 'It is down' } },
     'asks: Remove etcd-3: It is down',
   ],
-  ['person.decided', { entry: { by: 'ben', decision: 'approve', comment: 'go' } }, 'ben decided approve: go'],
+  [
+    'person.decided',
+    { entry: { by: 'ben', decision: 'approve', comment: 'go' } },
+    'ben (unverified) decided approve: go',
+  ],
   [
     'person.refused',
     { entry: { by: 'ben', decision: 'approve', why: 'not yours' } },
-    'ben was not allowed to decide approve: not yours',
+    'ben (unverified) was not allowed to decide approve: not yours',
   ],
   ['person.unanswered', { entry: { message: 'after 1 h' } }, 'nobody answered in time: after 1 h'],
-  ['person.decided', { entry: null }, 'somebody decided'],
+  ['person.decided', { entry: null }, 'an unknown person decided'],
   [
     'history.copied',
     {

@@ -1,3 +1,5 @@
+import { harmText } from '../../dsl/program/harm.ts'
+import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
@@ -20,19 +22,30 @@ function sentence(event: AuditEvent): string {
   const action = event.summary === undefined ? (event.action ?? 'the action') : `“${event.summary}”`
   switch (event.name) {
     case 'run.began': {
-      const { runbook, by, lock, cluster = lock && lockLabel(lock), reason } = event.data
-      return `${by} started ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${after(reason)}`
+      const { runbook, lock, cluster = lock && lockLabel(lock), reason } = event.data
+      return `${identityText(event.data)} started ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${after(reason)}`
     }
     case 'run.refused': {
       const { by, runbook, reason } = event.data
-      return `${by} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
+      return `${identityText({ by })} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
+    }
+    case 'run.requested':
+      return 'the start is not signed, so the run waits for a confirmation'
+    case 'run.admitted': {
+      const { adoptedBy, rule } = event.data
+      const how = adoptedBy === undefined ? 'a worker admitted' : `${identityText({ by: adoptedBy })} adopted`
+      return `${how} the run of ${identityText(event.data)}${rule === undefined ? '' : `, by the rule "${rule}"`}`
+    }
+    case 'decision.checked': {
+      const { decision, harm, emergency } = event.data
+      return `the policy permits "${decision}" by ${identityText(event.data)}${harm ? `, for ${harmText(harm)}` : ''}${emergency ? ', with EMERGENCY ACCESS' : ''}`
     }
     case 'run.ended': {
       const { outcome, message, startedMs, endedMs } = event.data
       return `the run ended: ${outcomeLabel(outcome).word} (${lasted(endedMs - startedMs)})${after(message)}`
     }
     case 'run.cancelAsked':
-      return 'somebody cancelled the run in Temporal'
+      return `${identityText({ by: '', ...texts(event.data.entry) })} cancelled the run`
     case 'run.planned':
       return `the run follows the plan ${event.data.plan.slice(0, 12)}`
     case 'run.measured':
@@ -117,7 +130,8 @@ function person(
   name: 'person.asked' | 'person.decided' | 'person.refused' | 'person.unanswered',
   entry: unknown,
 ): string {
-  const { by = 'somebody', signer, decision = '', value, comment, why, summary = '', message } = texts(entry)
+  const { by: named = '', signer, decision = '', value, comment, why, summary = '', message } = texts(entry)
+  const by = identityText({ by: named, signer })
   const signed = signer === undefined ? '' : `, signed by ${signer}`
   switch (name) {
     case 'person.asked':

@@ -1,8 +1,10 @@
+import type { Harm } from '../../dsl/program/harm.ts'
+import type { Assurance } from '../../dsl/policy/person.ts'
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { MemberDifference } from '../../dsl/inventory/cluster-model.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import type { EventData, Output, RunBegan, RunOutcome } from '../record/event.ts'
+import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
 
 /**
@@ -63,6 +65,10 @@ export interface RunSummaryFacts extends Partial<RunBegan> {
   /** Sentences about data that was lost, destroyed or may have changed. */
   readonly lost: readonly string[]
   readonly availability?: Availability | undefined
+  /** How far `by` is proven. */
+  readonly assurance: Assurance
+  /** Set if a worker has admitted the run, or an administrator has adopted it. */
+  readonly admission?: RunAdmitted | undefined
   readonly cancelAsked: boolean
   /** sha256 of the plan that the run followed, hex. */
   readonly plan?: string | undefined
@@ -166,6 +172,8 @@ export interface DecisionReport {
   readonly people?: number | undefined
   /** The values that the question allowed, in sentences. */
   readonly allows?: string | undefined
+  /** The harm that an approval covers. */
+  readonly harm?: Harm | undefined
   readonly askedMs?: number
   /** The time of the last accepted answer, or of the timeout. */
   readonly settledMs?: number
@@ -186,6 +194,11 @@ export interface AnswerOfPerson {
   readonly identity?: string | undefined
   /** The signer, if the answer was signed. */
   readonly signer?: string | undefined
+  readonly assurance: Assurance
+  /** The person approved alone, with emergency access. */
+  readonly emergency?: true | undefined
+  /** The requester approved with an input of the run. */
+  readonly inAdvance?: true | undefined
   readonly comment: string
   /** The reason for a refusal. */
   readonly why?: string | undefined

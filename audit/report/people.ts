@@ -1,5 +1,6 @@
+import { assuranceOf } from '../../dsl/policy/person.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
-import type { AuditEvent } from '../record/event.ts'
+import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import { momentOf } from './attempts.ts'
 import type { AnswerOfPerson, DecisionReport } from './model.ts'
 
@@ -18,14 +19,25 @@ export function peopleCollector() {
     return fresh
   }
   return {
-    all: (): readonly DecisionReport[] => all,
+    /** With `checked`, an accepted answer is verified only if it is among them: a client can forge a run's own entries. */
+    all(checked?: readonly DecisionChecked[]): readonly DecisionReport[] {
+      if (checked === undefined) return all
+      const keyOf = ({ decision, by, signer }: Pick<AnswerOfPerson, 'decision' | 'by' | 'signer'>) =>
+        JSON.stringify([decision, by, signer])
+      const proven = new Set(checked.map(keyOf))
+      const judged = (one: AnswerOfPerson): AnswerOfPerson =>
+        !one.accepted || proven.has(keyOf(one))
+          ? one
+          : { ...one, signer: undefined, assurance: assuranceOf({ by: one.by }) }
+      return all.map((decision) => ({ ...decision, answers: decision.answers.map(judged) }))
+    },
     add(event: Extract<AuditEvent, { name: `person.${string}` }>): void {
       const entry = entryOf(event.data.entry)
       if (entry === undefined) return
       const atMs = momentOf(entry)
       switch (entry.kind) {
         case 'asked': {
-          const { ask, step, summary, what, message, by: roles, people, allows } = entry
+          const { ask, step, summary, what, message, by: roles, people, allows, harm } = entry
           Object.assign(decisionOn(ask, step), {
             summary,
             what,
@@ -34,11 +46,13 @@ export function peopleCollector() {
             roles,
             people,
             allows,
+            harm,
           })
           return
         }
         case 'decision': {
           const one = decisionOn(entry.ask, entry.step)
+          one.harm ??= entry.harm
           one.answers.push(answerOf(entry, atMs))
           if (entry.outcome === 'accepted') one.settledMs = atMs
           return
@@ -56,8 +70,9 @@ export function peopleCollector() {
 }
 
 function answerOf(entry: DecisionEntry, atMs: number): AnswerOfPerson {
-  const { decision, value, outcome, by, door, identity, signer, comment, why } = entry
-  return { atMs, decision, value, by, door, comment, accepted: outcome === 'accepted', identity, signer, why }
+  const { decision, value, outcome, by, door, identity, signer, comment, why, emergency, inAdvance } = entry
+  const origin = { by, door, identity, signer, assurance: assuranceOf(entry), emergency, inAdvance }
+  return { atMs, decision, value, ...origin, comment, accepted: outcome === 'accepted', why }
 }
 
 /** Checks only that the entry has a kind and a time, because a worker of Quorate wrote it. */

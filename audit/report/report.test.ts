@@ -93,7 +93,7 @@ describe('the report on a replaced member', () => {
         status: 'failed',
         last: false,
         later: 'done',
-        decided: 'retry by ada@ops-1: an old etcd held the port, stopped it',
+        decided: 'retry by ada@ops-1 (unverified): an old etcd held the port, stopped it',
       },
     ])
     expect(report.decisions).toMatchObject([

@@ -1,3 +1,5 @@
+import { harmText } from '../../dsl/program/harm.ts'
+import { identityText } from '../../dsl/policy/person.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import {
   aside,
@@ -54,7 +56,7 @@ function requestSection({ answer }: Report): Section {
     title: 'Inputs and outputs',
     blocks: [
       terms(
-        ['Started by', by],
+        ['Started by', by && identityText({ ...answer, by })],
         ['Cluster', cluster],
         ['Lock', lock?.name ?? lock?.hosts?.join(', ')],
         ['Locked clusters', lock?.clusters?.join(', ') || undefined],
@@ -141,10 +143,11 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
       ),
     // A runbook marks bold text with `**`.
     text !== undefined && message(text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
+    decision.harm && note(phrase`An approval covers ${harmText(decision.harm)}.`),
     allows !== undefined && note(phrase`${allows}`),
     list([
       ...answers.map((one) => [
-        phrase`${one.by}: ${one.decision}`,
+        phrase`${identityText(one)}: ${one.decision}`,
         one.value !== undefined && phrase` with the value “${one.value}”`,
         one.comment && phrase` “${one.comment}”`,
         !one.accepted && phrase`, ${label(statuses.refused)}`,

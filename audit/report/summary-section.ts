@@ -1,9 +1,11 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { availabilityLines } from '../../dsl/inventory/availability.ts'
 import { lossWording, recoveryFacts, type Wording, wordingText } from '../../dsl/inventory/recovery.ts'
 import { nowText } from './cluster.ts'
 import {
   aside,
+  type Blocks,
   code,
   items,
   label,
@@ -32,7 +34,7 @@ export function summarySection(report: Report): Section {
     blocks: [
       paragraph(
         [
-          phrase`${by ?? own('An unknown person')} started “${title ?? runbook ?? workflow}”`,
+          phrase`${answer.assurance === 'unknown' ? own('An unknown person') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
           cluster && phrase` on ${cluster}`,
           answer.lock && phrase` on ${lockLabel(answer.lock)}`,
           phrase` at ${time(startedMs)}. `,
@@ -42,6 +44,7 @@ export function summarySection(report: Report): Section {
         ],
         'lead',
       ),
+      ...emergencyBoxes(report),
       answer.message !== '' && {
         kind: 'box',
         tone: outcomeLabel(outcome).tone,
@@ -50,6 +53,7 @@ export function summarySection(report: Report): Section {
       terms(
         ['Outcome', label(outcomeLabel(outcome))],
         ['Reason given', reason ?? own('none')],
+        ['Admission', admissionText(answer)],
         ...factsOf(report),
         ['Availability', availability && items(availabilityLines(availability))],
         ['Decided', decided(report)],
@@ -58,6 +62,27 @@ export function summarySection(report: Report): Section {
       ),
     ],
   }
+}
+
+const emergencyBoxes = ({ decisions }: Report): Blocks =>
+  decisions
+    .flatMap(({ answers }) => answers.filter(({ accepted, emergency }) => accepted && emergency))
+    .map((one) => ({
+      kind: 'box',
+      tone: 'bad',
+      blocks: [
+        paragraph(
+          phrase`Emergency access: ${identityText(one)} approved alone at ${time(one.atMs)}. Reason: ${one.comment}`,
+        ),
+      ],
+    }))
+
+function admissionText({ admission }: Report['answer']): Text {
+  const { rule, adoptedBy, claimedBy } = admission ?? {}
+  if (adoptedBy !== undefined) return phrase`adopted by ${identityText({ by: adoptedBy })}`
+  const request =
+    claimedBy !== undefined && phrase`, after an unsigned request from ${identityText({ by: claimedBy })}`
+  return rule !== undefined && [phrase`by the rule “${rule}”`, request]
 }
 
 function factsOf({ answer, cluster, recovery, incident }: Report): readonly (readonly [string, Text])[] {
@@ -90,7 +115,7 @@ function decided({ decisions }: Report): Text {
       ...accepted
         .slice(0, mostDecisions)
         .map(({ summary, ...one }) => [
-          phrase`${one.by}: ${one.decision}`,
+          phrase`${identityText(one)}: ${one.decision}`,
           summary && phrase` “${summary}”`,
           one.value !== undefined && phrase` with the value “${one.value}”`,
           one.comment && phrase`, with the comment “${one.comment}”`,

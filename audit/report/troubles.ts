@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import type { RunOutcome } from '../record/event.ts'
 import type { DecisionReport, StepReport, Trouble, Try } from './model.ts'
 
@@ -66,5 +67,5 @@ function withDecision(
     .find(({ accepted, atMs }) => accepted && atMs >= one.atMs && atMs <= until)
   if (answer === undefined) return one
   const said = answer.comment === '' ? '' : `: ${answer.comment}`
-  return { ...one, decided: `${answer.decision} by ${answer.by}${said}` }
+  return { ...one, decided: `${answer.decision} by ${identityText(answer)}${said}` }
 }

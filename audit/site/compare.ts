@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
 import { readReport } from '../report/build.ts'
 import { table } from '../report/document.ts'
@@ -74,7 +75,7 @@ const facts: readonly Fact[] = [
   ['Runbook', ({ answer }) => answer.runbook ?? '–'],
   ['Definition', ({ answer }) => answer.hash?.slice(0, 16) ?? '–'],
   ['Cluster', ({ answer }) => answer.cluster ?? '–'],
-  ['Started by', ({ answer }) => answer.by ?? '–'],
+  ['Started by', ({ answer }) => identityText({ by: '', ...answer })],
   ['Inputs', ({ answer }) => textHtml(pairs(answer.inputs)) ?? '–', ({ answer }) => answer.inputs],
   ['Outcome', ({ answer }) => badge(outcomeLabel(answer.outcome)), ({ answer }) => answer.outcome],
   ['Duration', ({ answer }) => lasted(answer.endedMs - answer.startedMs), notCompared],
@@ -119,7 +120,7 @@ function linkTo({ answer: { run, workflow, title } }: Report): Content {
 
 function decidersOf({ decisions }: Report): string {
   const people = decisions.flatMap(({ answers }) =>
-    answers.filter(({ accepted }) => accepted).map(({ by }) => by),
+    answers.filter(({ accepted }) => accepted).map(identityText),
   )
   const names = [...new Set(people)].toSorted((a, b) => (a < b ? -1 : 1))
   return names.length === 0 ? 'nobody' : names.join(', ')

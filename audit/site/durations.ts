@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import type { RunEnded } from '../record/event.ts'
 import { table } from '../report/document.ts'
 import { line } from '../report/html-pictures.ts'
@@ -116,7 +117,7 @@ function overTime(runs: readonly EndedRow[]): Content {
             <td>${run.began?.cluster ?? '–'}</td>
             <td class="w">${lasted(msOf(run))}</td>
             <td>${badge(outcomeLabel(run.ended.outcome))}</td>
-            <td>${run.began?.by ?? '–'}</td>
+            <td>${run.began ? identityText(run.began) : '–'}</td>
           </tr>`,
       ),
     ),

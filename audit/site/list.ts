@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { recoveryInShort } from '../../dsl/inventory/recovery.ts'
 import { table } from '../report/document.ts'
 import { type Content, html, type Markup } from '../report/markup.ts'
@@ -99,7 +100,7 @@ function row(listed: ListedRun): Content {
       ${recovery && html`<div class="under">${recoveryInShort(recovery)}</div>`}
     </th>
     <td class="name" data-of="Cluster:">${began?.cluster ?? '–'}</td>
-    <td class="name" data-of="By:">${began?.by ?? '–'}</td>
+    <td class="name" data-of="By:">${began ? identityText(began) : '–'}</td>
     <td>${badge(outcomeLabel(ended?.outcome ?? 'open'))}</td>
     <td class="w" data-of="Duration:">
       ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}

@@ -327,3 +327,27 @@ campaignTest(
   },
   180_000,
 )
+
+test('a viewer sees only the runs of their clusters, on every page', async () => {
+  const own = await serveSite({
+    store,
+    port: 0,
+    viewer: async ({ headers: { user } }) =>
+      user === undefined ? undefined : ({ cluster }) => cluster === user,
+  })
+  const ask = (path: string, user?: string) =>
+    fetch(new URL(path, own.url), { headers: user ? { user } : {} })
+  const list = await (await ask('/', 'cluster-3')).text()
+  const pages = [
+    '/runs/many-3',
+    '/runs/many-4',
+    '/runs/many-4/bundle',
+    '/runs/many-4/report.json',
+    '/runs/run-a/events',
+  ]
+  const statuses = await Promise.all(pages.map(async (path) => (await ask(path, 'cluster-3')).status))
+  const others = [(await ask('/')).status, (await ask('/runs/many-3', 'nobody')).status]
+  await own.close()
+  expect(new Set(list.match(/cluster-\d/g))).toEqual(new Set(['cluster-3']))
+  expect([...statuses, ...others]).toEqual([200, 404, 404, 404, 404, 401, 404])
+})

@@ -13,6 +13,7 @@ import { errorPage } from './frame.ts'
 import { listPage } from './list.ts'
 import { isAllowedHost, parseRequest, type Query, type SiteRequest } from './request.ts'
 import { send, type SiteResponse } from './response.ts'
+import { type MaySee, visiblePart } from './viewer.ts'
 import { bundleFile, eventsPage, noSuchRun, reportFile, runPage, type RunPages } from './run.ts'
 
 export interface SiteOptions {
@@ -22,13 +23,15 @@ export interface SiteOptions {
   readonly names?: readonly string[]
   /** The keys and anchors to verify runs with. */
   readonly verify?: VerifyOptions
+  /** Finds out what the sender of a request may see. Undefined if it names no person. Default: everything. */
+  readonly viewer?: (request: IncomingMessage) => Promise<MaySee | undefined>
   /** Receives a line for each failed request. */
   readonly log?: (line: string) => void
 }
 
 /** A read-only website for the record. Each request reads the current state. */
 export function createSite(store: Archive, options: SiteOptions = {}): RequestListener {
-  const { ui, names = [], verify, log = () => {} } = options
+  const { ui, names = [], verify, viewer, log = () => {} } = options
   const pages: RunPages = {
     store,
     ui,
@@ -37,7 +40,14 @@ export function createSite(store: Archive, options: SiteOptions = {}): RequestLi
   }
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     try {
-      await send(response, await answerTo(request, pages, names))
+      const maySee = await viewer?.(request)
+      if (viewer && !maySee)
+        return await send(
+          response,
+          refused(401, 'The request names no user. Open the pages through the login proxy.'),
+        )
+      const visible = maySee ? { ...pages, store: await visiblePart(store, maySee) } : pages
+      await send(response, await answerTo(request, visible, names))
     } catch (error) {
       log(`${request.url ?? ''}: ${messageOf(error)}`)
       if (response.headersSent) response.destroy()

@@ -1,10 +1,10 @@
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
-import { clusterToAllow } from '../../dsl/policy/chat-policy.ts'
+import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeRun, listRuns, type RunSnapshot, type RunSummary } from '../../client/run.ts'
-import { fits } from '../../dsl/util/wildcard.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { endMessage, runMessage } from '../message/run-message.ts'
+import { readPermissions } from './caller.ts'
 import type { Follower } from './follow.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { findDeciders } from './mentions.ts'
@@ -87,10 +87,9 @@ async function isNews(
   run: RunSummary & Pick<RunSnapshot, 'ending'>,
 ): Promise<boolean> {
   const { phase, runbook, by = '' } = run
-  const cluster = clusterToAllow(run)
-  const grants = Object.values((await files.policy()).chat ?? {}).filter(({ may }) => may.includes('look'))
-  if (!grants.some(({ clusters }) => cluster === undefined || clusters.some((one) => fits(one, cluster))))
-    return false
+  const [{ roles }, whyNot] = await Promise.all([files.policy(), readPermissions({ files })])
+  const people = [...new Set(Object.values(roles).flat())]
+  if (people.every((person) => whyNot(person, 'look', chatTargetOf(run)) !== undefined)) return false
   if (phase !== undefined && ['waiting', 'failed', 'aborted', 'rolledBack'].includes(phase)) return true
   if (runbook === incidentWorkflow)
     return run.ending?.phase !== 'done' || run.ending.result.outputs['repeats'] !== true

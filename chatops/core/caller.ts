@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import type { ChatAbility } from '../../dsl/policy/chat-grant.ts'
-import { whyNotInChat } from '../../dsl/policy/chat-policy.ts'
-import type { Gateway } from './gateway-parts.ts'
+import type { Ability } from '../../dsl/policy/rules.ts'
+import { canonicalName } from '../../dsl/policy/person.ts'
+import { type ChatTarget, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
+import type { Gateway, GatewayParts } from './gateway-parts.ts'
 import { type Message, plainMessage } from '../message/message.ts'
 import { type ChatEvent, eventText } from './platform.ts'
 import { putRefusalOnRecord } from './refusal-record.ts'
@@ -58,19 +59,23 @@ export function recordRefusal(gateway: Gateway, event: ChatEvent, why: string): 
   log(`Refused ${JSON.stringify(text)} from ${account}: ${why}`)
 }
 
-/** Checks that the policy allows the caller this on all the clusters. If not, refuses the event and returns false. */
+/** Reads the policy, and returns a function that says why it does not allow a person something. */
+export async function readPermissions({ files }: Pick<GatewayParts, 'files'>) {
+  const policy = await files.policy()
+  // The rules under `chat` select by name only.
+  const inventory = policy.allow && (await files.inventory())
+  return (operator: string, ability: Ability, target: ChatTarget): string | undefined =>
+    whyNotInChat(policy, canonicalName(operator, policy.aliases), ability, target, inventory)
+}
+
+/** Checks that the policy allows the caller this. If not, refuses the event and returns false. */
 export async function checkAllowed(
   gateway: Gateway,
   { event, operator }: Caller,
-  ability: ChatAbility,
-  clusters: readonly string[],
+  ability: Ability,
+  target: ChatTarget,
 ): Promise<boolean> {
-  const policy = await gateway.files.policy()
-  for (const cluster of clusters.length === 0 ? [undefined] : clusters) {
-    const why = whyNotInChat(policy, operator, ability, cluster)
-    if (why === undefined) continue
-    await refuse(gateway, event, `${why} Nothing was done.`)
-    return false
-  }
-  return true
+  const why = (await readPermissions(gateway))(operator, ability, target)
+  if (why !== undefined) await refuse(gateway, event, `${why} Nothing was done.`)
+  return why === undefined
 }

@@ -1,10 +1,10 @@
-import { abilitiesFor, clusterToAllow } from '../../dsl/policy/chat-policy.ts'
+import { abilitiesFor, chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { createHash } from 'node:crypto'
 import { withIdentity } from '../../client/connection.ts'
 import { cancelRun, decide } from '../../client/decide.ts'
 import { Rejected } from '../../client/errors.ts'
 import { describeRun, findRun, type RunSnapshot } from '../../client/run.ts'
-import type { ChatAbility } from '../../dsl/policy/chat-grant.ts'
+import type { Ability } from '../../dsl/policy/rules.ts'
 import type { DecisionName } from '../../dsl/policy/decision-names.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 import { type Caller, checkAllowed, recordRefusal, refuse, reply } from './caller.ts'
@@ -50,7 +50,7 @@ export async function decideByCommand(
   caller: Caller,
   command: Extract<ChatCommand, { readonly kind: 'decide' }>,
 ): Promise<void> {
-  const { decision, comment, typed } = command
+  const { decision, comment, typed, ask } = command
   const { run: named, value } = runAndValue(gateway, command)
   const run = await findAllowedRun(gateway, caller, 'decide', named)
   if (run === undefined) return
@@ -58,6 +58,7 @@ export async function decideByCommand(
     ...(comment === '' ? {} : { comment }),
     ...(typed !== undefined && { typed }),
     ...(value !== undefined && { value }),
+    ...(ask !== undefined && { ask }),
   }
   if (decision === 'pause' || decision === 'resume') return send(gateway, caller, { run, decision, argument })
   const shown = gateway.questions
@@ -79,7 +80,11 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
     throw new Rejected(
       `The only open run is ${run.id}, of ${run.by ?? 'somebody else'}. To cancel it, say "cancel ${run.id}". Nothing was done.`,
     )
-  await cancelRun(withIdentity(gateway.connection, `${caller.operator} (${caller.account})`), run.id)
+  await cancelRun(
+    withIdentity(gateway.connection, `${caller.operator} (${caller.account})`),
+    run.id,
+    caller.operator,
+  )
   gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
   await reply(gateway, caller.event, `${run.id} ends before its next step. Completed steps stay.`)
 }
@@ -91,7 +96,7 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
 export async function findAllowedRun(
   gateway: Gateway,
   caller: Caller,
-  ability: ChatAbility,
+  ability: Ability,
   named: string | undefined,
 ): Promise<RunSnapshot | undefined> {
   const { connection, follower } = gateway
@@ -99,17 +104,8 @@ export async function findAllowedRun(
     connection,
     await findRun(connection, named ?? follower.runIn(caller.event.place)),
   )
-  return (await checkAllowedOn(gateway, caller, ability, run)) ? run : undefined
-}
-
-function checkAllowedOn(
-  gateway: Gateway,
-  caller: Caller,
-  ability: ChatAbility,
-  run: RunSnapshot,
-): Promise<boolean> {
-  const cluster = clusterToAllow(run)
-  return checkAllowed(gateway, caller, ability, cluster === undefined ? [] : [cluster])
+  const needed = ability === 'decide' && run.status?.view.waiting?.approval?.request ? 'run' : ability
+  return (await checkAllowed(gateway, caller, needed, chatTargetOf(run))) ? run : undefined
 }
 
 interface Decision {
@@ -129,13 +125,21 @@ async function answerQuestion(
   question: PostedQuestion | undefined,
 ): Promise<void> {
   const { event } = caller
-  for (const ability of abilitiesFor(run.runbook, decision))
-    if (!(await checkAllowedOn(gateway, caller, ability, run))) return
+  const { waiting } = run.status?.view ?? {}
+  for (const ability of abilitiesFor(run.runbook, decision, waiting?.approval?.request))
+    if (!(await checkAllowed(gateway, caller, ability, chatTargetOf(run)))) return
   if (question !== undefined && event.atMs - question.shownMs <= gateway.answerWithinMs) {
     const { step, ask, hash } = question
-    return send(gateway, caller, { run, decision, argument: { ...argument, step, ask, hash } })
+    // A button belongs to one question. A repeated message would answer the one that was shown last.
+    const shown = event.kind === 'text' && waiting?.needsAsk ? {} : { ask }
+    const covers = waiting?.covers && { covers: waiting.covers }
+    return send(gateway, caller, {
+      run,
+      decision,
+      argument: { ...shown, ...argument, step, hash, ...covers },
+    })
   }
-  if (run.status?.view.waiting === undefined) throw new Rejected(whyNoQuestion(run))
+  if (waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =
     question === undefined ? 'This room has not seen the question yet' : 'The question was shown too long ago'
   await refuse(gateway, event, `${why}: review it below, then decide. Nothing was decided.`)

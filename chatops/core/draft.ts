@@ -22,7 +22,7 @@ export async function requestRun(
 ): Promise<void> {
   const { event, operator, account } = caller
   const { kind, runbook, inputs, reason } = command
-  if (!(await checkAllowed(gateway, caller, kind, []))) return
+  if (!(await checkAllowed(gateway, caller, kind, { runbook }))) return
   await proceed(gateway, caller, {
     kind,
     runbook,
@@ -183,7 +183,7 @@ async function planOrStart(
 ): Promise<void> {
   const { event } = caller
   const clusters = clustersOf(program, inputs)
-  if (!(await checkAllowed(gateway, caller, request.kind, clusters))) return
+  if (!(await checkAllowed(gateway, caller, request.kind, { runbook: program.name, clusters }))) return
   if (request.kind === 'plan' || program.effect !== 'read')
     return offerPlan(
       gateway,

@@ -1,12 +1,14 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { brokenText } from './gateway-files.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
-import { clustersInChat, clusterToAllow } from '../../dsl/policy/chat-policy.ts'
+import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
+import { inspection } from '../../dsl/policy/permit.ts'
 import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import { type Caller, checkAllowed, reply } from './caller.ts'
+import { type Caller, checkAllowed, readPermissions, reply } from './caller.ts'
 import { findAllowedRun } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { usages } from '../message/grammar.ts'
@@ -20,12 +22,18 @@ const MOST_RUNS = 15
 
 /** Lists the runs of one cluster, or of all clusters that the caller may look at. */
 export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
-  if (!(await checkAllowed(gateway, caller, 'look', cluster === undefined ? [] : [cluster]))) return
-  const mayLook = clustersInChat(await gateway.files.policy(), caller.operator, 'look')
-  const found = (await listRuns(gateway.connection, { limit: 200 })).filter((run) => {
-    const needed = clusterToAllow(run)
-    return cluster === undefined ? needed === undefined || mayLook(needed) : run.cluster === cluster
-  })
+  if (
+    !(await checkAllowed(gateway, caller, 'look', {
+      clusters: cluster === undefined ? undefined : [cluster],
+    }))
+  )
+    return
+  const whyNot = await readPermissions(gateway)
+  const found = (await listRuns(gateway.connection, { limit: 200 })).filter(
+    (run) =>
+      (cluster === undefined || run.cluster === cluster) &&
+      whyNot(caller.operator, 'look', chatTargetOf(run)) === undefined,
+  )
   const of = cluster === undefined ? '' : ` of ${cluster}`
   const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
   await reply(gateway, caller.event, found.length === 0 ? `There are no runs${of}.` : { lines })
@@ -34,7 +42,7 @@ export async function showRuns(gateway: Gateway, caller: Caller, cluster: string
 function runLine(run: RunSummary): Line {
   const { id, startedMs, endedMs = Date.now(), by } = run
   const status = stateWords(run)
-  const who = by === undefined ? '' : `, by ${by}`
+  const who = by === undefined ? '' : `, by ${identityText({ ...run, by })}`
   return item(
     { kind: 'code', text: id },
     ` ${status}, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}${who}`,
@@ -56,9 +64,14 @@ export async function show(gateway: Gateway, caller: Caller, named: string | und
 export async function showStatus(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
   const { event, operator, account } = caller
   const clusters = Object.keys((await gateway.files.inventory())?.clusters ?? {})
-  const visible = clusters.filter(clustersInChat(await gateway.files.policy(), operator, 'look'))
+  const whyNot = await readPermissions(gateway)
+  const targetOn = (name?: string) => ({
+    runbook: inspection,
+    clusters: name === undefined ? undefined : [name],
+  })
+  const visible = clusters.filter((name) => whyNot(operator, 'look', targetOn(name)) === undefined)
   const cluster = named ?? (visible.length === 1 ? visible[0] : undefined)
-  if (!(await checkAllowed(gateway, caller, 'look', cluster === undefined ? [] : [cluster]))) return
+  if (!(await checkAllowed(gateway, caller, 'look', targetOn(cluster)))) return
   if (cluster === undefined || (clusters.length > 0 && !clusters.includes(cluster))) {
     const problem =
       cluster === undefined ? 'Name the cluster: "status CLUSTER".' : `There is no cluster "${cluster}".`
@@ -67,7 +80,7 @@ export async function showStatus(gateway: Gateway, caller: Caller, named: string
   }
   const inputs = { cluster }
   await startAndFollow(gateway, {
-    request: { kind: 'run', runbook: 'etcd-inspect', inputs, by: operator, account, place: event.place },
+    request: { kind: 'run', runbook: inspection, inputs, by: operator, account, place: event.place },
     key: event.id,
     status: await reply(gateway, event, `⏳ Looking at ${cluster} …`, 'status'),
     inputs,

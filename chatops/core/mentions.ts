@@ -1,6 +1,7 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { abilitiesFor, clusterToAllow, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
+import { abilitiesFor, chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { mayDecide } from '../../dsl/policy/deciders.ts'
+import { readPermissions } from './caller.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 
 const MOST_MENTIONS = 20
@@ -11,18 +12,18 @@ export async function findDeciders(
   run: RunSnapshot,
 ): Promise<readonly string[]> {
   const { status, open } = run
-  const cluster = clusterToAllow(run)
   // A broken policy must not keep a question from being shown.
-  const policy = await files.policy().catch(() => undefined)
-  const { offers: [first] = [], deciders = {} } = (open ? status?.view.waiting : undefined) ?? {}
+  const whyNot = await readPermissions({ files }).catch(() => undefined)
+  if (whyNot === undefined) return []
+  const { offers: [first] = [], deciders = {}, approval } = (open ? status?.view.waiting : undefined) ?? {}
   const prefix = `${platform.name}:`
   return store.people
     .all()
     .filter(
       ({ account, operator }) =>
         account.startsWith(prefix) &&
-        abilitiesFor(run.runbook, first).every(
-          (ability) => whyNotInChat(policy, operator, ability, cluster) === undefined,
+        abilitiesFor(run.runbook, first, approval?.request).every(
+          (ability) => whyNot(operator, ability, chatTargetOf(run)) === undefined,
         ),
     )
     .filter(({ operator }) => mayDecide(operator, first && deciders[first]))

@@ -81,7 +81,7 @@ export async function answerOffer(
   }
   const program = (await gateway.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
-  if (!(await checkAllowed(gateway, caller, 'run', clusters))) return
+  if (!(await checkAllowed(gateway, caller, 'run', { runbook: request.runbook, clusters }))) return
   offers.put(key, { ...offer, answered }, untilMs)
   const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
   const status = await messenger.post(

@@ -36,6 +36,8 @@ test.each<[string, ChatCommand]>([
     'reject etcd-migrate-node-demo-kfwtz not at noon',
     { kind: 'decide', decision: 'reject', run: 'etcd-migrate-node-demo-kfwtz', comment: 'not at noon' },
   ],
+  ['approve ask=2 go', { kind: 'decide', decision: 'approve', ask: 2, comment: 'go' }],
+  ['answer ask=3 prune', { kind: 'decide', decision: 'answer', ask: 3, value: 'prune', comment: '' }],
   ['confirm type=h2 done', { kind: 'decide', decision: 'confirm', typed: 'h2', comment: 'done' }],
   ['answer etcd-2', { kind: 'decide', decision: 'answer', value: 'etcd-2', comment: '' }],
   [

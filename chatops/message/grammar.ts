@@ -22,6 +22,8 @@ export type ChatCommand =
       readonly typed?: string | undefined
       /** The value of an `answer`. */
       readonly value?: string
+      /** The number of the question. */
+      readonly ask?: number
     }
   /** Yes or no to the last plan. */
   | { readonly kind: 'answer'; readonly yes: boolean }
@@ -55,7 +57,10 @@ export const usages: Readonly<Record<string, Usage>> = {
   status: { usage: 'status [CLUSTER]', does: 'show the members, the leader and the problems of a cluster' },
   runs: { usage: 'runs [CLUSTER]', does: 'list current and past runs' },
   show: { usage: 'show [RUN]', does: 'show the status of a run, and follow it here' },
-  approve: { usage: 'approve [RUN] [COMMENT]', does: 'approve what a run asks' },
+  approve: {
+    usage: 'approve [RUN] [ask=N] [COMMENT]',
+    does: 'approve what a run asks; ask=N names the question, as in every answer',
+  },
   reject: { usage: 'reject [RUN] [WHY]', does: 'reject what a run asks; its step fails with your reason' },
   confirm: { usage: 'confirm [RUN] [type=TEXT] [COMMENT]', does: 'confirm that a manual task is done' },
   answer: {
@@ -108,9 +113,11 @@ export function parse(text: string): Parsed {
     case 'enrol':
       return parseOne(name, rest, (code) => (code === undefined ? undefined : { kind: 'enrol', code }))
     case 'answer':
-      return parseAnswer(rest)
+      return withAsk(rest, parseAnswer)
     default:
-      return isDecision(name) ? parseDecision(name, rest) : unknownCommand(first.text)
+      return isDecision(name)
+        ? withAsk(rest, (others) => parseDecision(name, others))
+        : unknownCommand(first.text)
   }
 }
 
@@ -178,6 +185,15 @@ function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Parsed {
 function splitReason(words: readonly Word[]): readonly [before: readonly Word[], reason: string] {
   const because = words.findIndex(({ text, quoted }) => !quoted && text.toLowerCase() === 'because')
   return because === -1 ? [words, ''] : [words.slice(0, because), joined(words.slice(because + 1))]
+}
+
+/** Takes `ask=N` out of the words of a decision. */
+function withAsk(words: readonly Word[], parseRest: (words: readonly Word[]) => Parsed): Parsed {
+  const word = words.find(({ text, quoted }) => !quoted && /^ask=/i.test(text))
+  const parsed = parseRest(words.filter((one) => one !== word))
+  if (word === undefined || !parsed.ok || parsed.command.kind !== 'decide') return parsed
+  if (!/^ask=\d{1,6}$/i.test(word.text)) return invalid('Write the number of the question, as in ask=2.')
+  return { ok: true, command: { ...parsed.command, ask: Number(word.text.slice('ask='.length)) } }
 }
 
 /** A single word is the value, because a value such as `etcd-2` looks like a run. No word means the default. */

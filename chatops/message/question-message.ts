@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
@@ -9,6 +10,7 @@ import { textLines } from './run-message.ts'
 export function questionMessage(waiting: Waiting, run: string): Message {
   const { approval, terms = [], note = '', withheld, offers, anew, takesBack } = waiting
   const typed = approval?.typed
+  const named = waiting.ask === undefined ? run : `${run} ask=${waiting.ask}`
   return {
     lines: linesOf(
       title(questionTitle(waiting)),
@@ -20,15 +22,19 @@ export function questionMessage(waiting: Waiting, run: string): Message {
       approval === undefined &&
         Object.entries(withheld).map(([kind, why]) => item(`${kind} is not possible: ${why}`)),
       typed !== undefined &&
-        text('To confirm it, say to me: ', { kind: 'code', text: `confirm ${run} type="${typed}"` }),
+        text('To confirm it, say to me: ', { kind: 'code', text: `confirm ${named} type="${typed}"` }),
+      waiting.needsAsk &&
+        text(`To answer in words, name the question: `, { kind: 'code', text: `${offers[0]} ${named}` }),
       offers.includes('answer') &&
-        text('To answer, say to me: ', { kind: 'code', text: `answer ${run} VALUE` }),
+        text('To answer, say to me: ', { kind: 'code', text: `answer ${named} VALUE` }),
     ),
     choices: offers
       // A text that has to be typed cannot be clicked.
       .filter((kind) => kind !== 'answer')
       .filter((kind) => kind !== 'confirm' || typed === undefined)
-      .map(choiceOf),
+      .map((kind) =>
+        approval?.request && kind === 'confirm' ? { word: kind, label: 'Start it' } : choiceOf(kind),
+      ),
   }
 }
 
@@ -50,9 +56,9 @@ export function answeredMessage(
   asked: readonly Line[],
   decisions: readonly DecisionEntry[] | undefined,
 ): Message {
-  const answers = decisions?.map(({ decision, value, by, door, comment, signer }) => {
-    const client = door.startsWith('chat:') ? '' : ` (${door}${signer === undefined ? ', not signed' : ''})`
-    return `${decisionText(decidedTexts[decision] ?? decision, value)} by ${by}${client}${comment === '' ? '' : `: ${comment}`}`
+  const answers = decisions?.map(({ decision, value, by, door, comment, signer, emergency }) => {
+    const client = door.startsWith('chat:') ? '' : ` through ${door}`
+    return `${emergency ? 'EMERGENCY: ' : ''}${decisionText(decidedTexts[decision] ?? decision, value)} by ${identityText({ by, signer })}${client}${comment === '' ? '' : `: ${comment}`}`
   })
   const lines =
     answers === undefined

@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { stateWords } from '../../client/phase-words.ts'
@@ -25,7 +26,7 @@ export function runMessage(run: RunSnapshot): Message {
   return {
     lines: linesOf(
       title(
-        `${signs[phase]} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${by}` : ''}`,
+        `${signs[phase]} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
       ),
       stepLines(run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
@@ -59,7 +60,9 @@ export function endMessage(
       title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
       ending !== undefined &&
         ending.phase !== 'done' &&
-        textLines(`${ending.message}${run.by ? `\nStarted by ${run.by}.` : ''}`),
+        textLines(
+          `${ending.message}${run.by ? `\nStarted by ${identityText({ ...run, by: run.by })}.` : ''}`,
+        ),
       recovery &&
         recoveryFacts(recovery).map(([name, wording]) =>
           item({ kind: 'strong', text: name }, `: ${wordingText(wording)}`),
@@ -183,7 +186,8 @@ function waitLines({ status, phase }: RunSnapshot): readonly Line[] {
     view.overrides?.map(({ guard, by, summary }) =>
       text(`⚠️ Overridden: the guard "${guard}" at "${summary}", approved by ${by}`),
     ),
-    paused && text(`Paused by ${paused.by} at ${clock(paused.sinceMs)}. Say "resume" to continue.`),
+    paused &&
+      text(`Paused by ${identityText(paused)} at ${clock(paused.sinceMs)}. Say "resume" to continue.`),
     queuedBehind &&
       text(
         `Waits for the lock of ${lockLabel(queuedBehind)}, which ${queuedBehind.run} of ${queuedBehind.by} holds.`,

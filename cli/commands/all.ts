@@ -21,6 +21,7 @@ import { lint } from './lint.ts'
 import { orLocal } from './local.ts'
 import { newCommand } from './new.ts'
 import { plan } from './plan.ts'
+import { policyCommands } from './policy.ts'
 import { run } from './run.ts'
 import { runbooks } from './runbooks.ts'
 import { runs } from './runs.ts'
@@ -56,6 +57,7 @@ export const commands: readonly Command[] = [
   unschedule,
   ...decisions.map((command) => orLocal('continues', command)),
   key,
+  ...policyCommands,
   ...chatopsCommands,
   alerts,
   ...auditCommands.map((command) => orLocal('lists', command)),

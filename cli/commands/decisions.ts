@@ -1,7 +1,8 @@
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 import { type Command, type FlagSpec, type Invocation, UsageError } from '../command.ts'
-import { signing, whoAsks, withConnection } from '../connection.ts'
+import { withConnection } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { runHelp, watchToEnd } from '../follow-run.ts'
 import { shortId } from '../view/short-id.ts'
@@ -16,10 +17,14 @@ const value: FlagSpec = {
   value: 'VALUE',
   help: 'the answer; without it, the default of the question',
 }
+const emergency: FlagSpec = {
+  type: 'boolean',
+  help: 'approve alone, if the policy gives you that role; needs --comment, and notifies everybody',
+}
 const details = `${runHelp}
 
-The decision answers the current question of the run, and is refused if the run asks something else by then. It is
-recorded under $QUORATE_BY, else USER@MACHINE. \`quorate show\` lists all decisions.
+With --ask the decision answers only that question, so repeating the command is safe. Otherwise it answers the current
+one. It is recorded under $QUORATE_BY, else USER@MACHINE. \`quorate show\` lists all decisions.
 
 QUORATE_KEY=FILE signs it, which some policies require (see \`quorate key\`).
 
@@ -29,9 +34,12 @@ const answer = { comment, reason, step, ask }
 
 /** The command line sends every decision. The run itself refuses those that it does not offer. */
 export const decisions: readonly Command[] = [
-  decision('approve', 'approve what a run asks for', answer),
+  decision('approve', 'approve what a run asks for', { ...answer, emergency }),
   decision('reject', 'reject what a run asks for; its step fails with your comment', answer),
-  decision('confirm', 'confirm that the manual work is done', { ...answer, type: typed }),
+  decision('confirm', 'confirm that the manual work is done, or that a request may start', {
+    ...answer,
+    type: typed,
+  }),
   decision('answer', 'give the value that a run asks for', { ...answer, value }),
   decision('retry', 'retry the failed step', answer),
   decision('skip', 'continue without the failed step', answer),
@@ -53,7 +61,7 @@ export const cancel: Command = {
       const { findRun } = await import('../../client/run.ts')
       const { cancelRun } = await import('../../client/decide.ts')
       const id = await findRun(connection, invocation.positionals[0])
-      await cancelRun(connection, id)
+      await cancelRun(connection, id, whoAsks(invocation.environment))
       const message = 'The run ends before its next step.'
       invocation.terminal.out(
         invocation.flags.on('json')
@@ -79,13 +87,18 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
         const { boundTo, decide } = await import('../../client/decide.ts')
         const id = await findRun(connection, positionals[0])
         const { status } = await describeRun(connection, id)
-        const seen = flags['step'] === undefined ? { hash: boundTo(status).hash } : boundTo(status)
+        const { ask: current, ...question } = boundTo(status)
+        // The person has not necessarily seen the current question, so a policy may demand its number from them.
+        const seen =
+          flags['step'] === undefined
+            ? { hash: question.hash }
+            : { ...question, ask: status?.view.waiting?.needsAsk ? undefined : current }
         const argument = {
           ...withoutMissing({ ...seen, ...argumentOf(invocation) }),
           by: whoAsks(environment),
           door: 'cli',
         }
-        const accepted = await decide(connection, id, name, argument, await signing(environment))
+        const accepted = await decide(connection, id, name, argument, { sign: connection.keys?.().key })
         terminal.out(invocation.flags.on('json') ? JSON.stringify({ id, ...accepted }) : accepted.message)
         return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
       }),
@@ -107,6 +120,7 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
     ask: number === undefined ? undefined : Number(number),
     typed: flags.text('type'),
     value: flags.text('value'),
+    emergency: flags.on('emergency') || undefined,
   })
 }
 

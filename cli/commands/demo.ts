@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command, Invocation } from '../command.ts'
-import { whoAsks } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
 import { type DemoFigures, findings, reportJson, reportText } from '../demo/report.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { homeDirectory, readUp } from '../home.ts'

@@ -1,5 +1,5 @@
 import type { Command } from '../command.ts'
-import { whoAsks } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
 import type { DoctorFinding } from '../doctor/finding.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { type Style, styled, type Terminal, wrapped } from '../view/terminal.ts'

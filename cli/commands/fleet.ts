@@ -1,6 +1,7 @@
 import type { FleetRequest } from '../../workflows/contract/run-api.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
-import { whoAsks, withConnection } from '../connection.ts'
+import { withConnection } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
 import { durationOf } from '../flag-values.ts'
 import { afterStart, startFlags } from '../follow-run.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'

@@ -93,7 +93,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
-  'Set up': ['inventory', 'worker', 'doctor', 'key', 'chatops', 'alerts', 'completion'],
+  'Set up': ['inventory', 'worker', 'doctor', 'policy', 'key', 'chatops', 'alerts', 'completion'],
   Read: ['docs', 'help', 'version'],
 }
 

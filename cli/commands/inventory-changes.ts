@@ -1,6 +1,6 @@
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { type Command, type FlagSpec, unknownName } from '../command.ts'
-import { whoAsks } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag, withRecord } from '../record.ts'

@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import type { Command } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -40,12 +41,12 @@ export const runs: Command = {
             : 'There are no runs yet. `quorate runbooks` lists the runbooks.',
         )
       } else {
-        const rows = found.map(({ id, startedMs, endedMs, by, ...state }) => [
+        const rows = found.map(({ id, startedMs, endedMs, by = '', signer, ...state }) => [
           id,
           stateWords(state),
           momentText(startedMs),
           elapsed((endedMs ?? Date.now()) - startedMs),
-          by ?? '',
+          identityText({ by, signer }),
         ])
         terminal.out(table(['RUN', 'STATE', 'STARTED', 'TOOK', 'BY'], rows, roomIn(terminal)))
       }

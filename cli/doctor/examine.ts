@@ -19,6 +19,7 @@ import { asSaid, type DoctorCheck, type DoctorFinding, findingsOf } from './find
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
 import { checkNotices } from './notices.ts'
+import { checkPolicy, checkStarts } from './policy.ts'
 import { checkRecord } from './record.ts'
 import { checkTemporal, checkWorkers } from './temporal.ts'
 
@@ -37,6 +38,7 @@ const order: readonly DoctorCheck[] = [
   'workers',
   'record',
   'keys',
+  'policy',
   'notices',
   'hosts',
 ]
@@ -75,12 +77,21 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     const channels = await tried('notices', 'problem', async () =>
       learnChannels(await readChannels(configuration.notify, process.cwd())),
     )
+    // `checkFiles` has reported an invalid policy.
+    const rules = await loadPolicy(configuration.policy).then(
+      (policy) => inventory && { policy, inventory },
+      () => undefined,
+    )
+    if (rules)
+      findings.push(...checkPolicy(rules.policy, rules.inventory, configuration.alerts !== undefined))
     const withTemporal = async (connection: TemporalConnection): Promise<true> => {
       const found = await checkTemporal(connection)
       findings.push(...found)
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
       await add('record', () => checkRecord(configuration, usable))
+      if (usable && rules)
+        await add('policy', () => checkStarts(rules.policy, rules.inventory, usable, environment))
       return true
     }
     const withServers = async (): Promise<void> => {

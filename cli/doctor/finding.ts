@@ -1,4 +1,5 @@
-export type DoctorCheck = 'settings' | 'temporal' | 'workers' | 'record' | 'keys' | 'notices' | 'hosts'
+export type DoctorCheck =
+  'settings' | 'temporal' | 'workers' | 'record' | 'keys' | 'policy' | 'notices' | 'hosts'
 
 /** What `quorate doctor` has found. */
 export interface DoctorFinding {

@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
 import { afterColon } from '../../dsl/util/text.ts'
 import type { RunEvidence } from '../../workflows/contract/run-api.ts'
@@ -37,7 +38,13 @@ function entryLines(entry: EvidenceEntry, all: readonly EvidenceEntry[]): readon
     case 'expired':
       return [{ at: entry.at, text: plainLine(`expired: ${entry.message}`), refused: false }]
     case 'cancel':
-      return [{ at: entry.at, text: 'cancelled', refused: false }]
+      return [
+        {
+          at: entry.at,
+          text: plainLine(`cancelled by ${identityText({ by: '', ...entry })}`),
+          refused: false,
+        },
+      ]
     case 'decision':
       return [{ at: entry.at, text: decidedText(entry, all), refused: entry.outcome === 'refused' }]
   }
@@ -50,6 +57,6 @@ function decidedText(entry: DecisionEntry, all: readonly EvidenceEntry[]): strin
   // A client such as the chat bot sends decisions of other people.
   const sent = identity === undefined || identity === by ? door : `${door}, sent by ${identity}`
   const via = signer === undefined ? sent : `${sent}, signed by ${signer}`
-  const text = `${decisionText(decision, value)}${about} by ${by} (${via})${afterColon(comment)}`
+  const text = `${entry.emergency ? 'EMERGENCY: ' : ''}${decisionText(decision, value)}${about} by ${identityText(entry)}, through ${via}${afterColon(comment)}`
   return plainLine(outcome === 'accepted' ? text : `refused: ${text}. ${why ?? ''}`)
 }

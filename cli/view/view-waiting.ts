@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -21,7 +22,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
       : [
           '',
           ...wrapped(
-            `Paused by ${paused.by} ${lasted(paused.sinceMs)} ago${afterColon(paused.reason)}`,
+            `Paused by ${identityText(paused)} ${lasted(paused.sinceMs)} ago${afterColon(paused.reason)}`,
             options.columns,
           ),
           `  quorate resume ${shortId(run.id)}`,
@@ -58,6 +59,7 @@ function questionLines(run: RunSnapshot, waiting: Waiting, options: ViewOptions)
 
 function answerOf({ approval }: Waiting): string {
   if (!approval) return 'a decision'
+  if (approval.request) return 'a confirmation'
   return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
 }
 
@@ -96,7 +98,7 @@ function approvalLines(
 
 function offerLines(
   { id }: RunSnapshot,
-  { offers, takesBack, anew, approval }: Waiting,
+  { offers, takesBack, anew, approval, ask }: Waiting,
   { columns, colour }: ViewOptions,
 ): readonly string[] {
   const effects: Readonly<Record<DecisionKind, string>> = {
@@ -111,8 +113,10 @@ function offerLines(
         ? 'end the run; there is nothing to undo'
         : `undo, in this order: ${takesBack.join('; ')}`,
     abort: 'end the run and leave everything as it is',
+    ...(approval?.request && { confirm: 'start the run under your name', reject: 'end the request' }),
   }
-  const command = (kind: DecisionKind) => `quorate ${kind} ${shortId(id)}`
+  const command = (kind: DecisionKind) =>
+    `quorate ${kind} ${shortId(id)}${ask === undefined ? '' : ` --ask ${ask}`}`
   const width = Math.max(...offers.map((kind) => command(kind).length), 0)
   return offers.flatMap((kind) =>
     hanging(effects[kind], columns, `  ${styled(command(kind).padEnd(width), 'bold', colour)}  `, width + 4),

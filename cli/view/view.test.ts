@@ -185,7 +185,7 @@ describe('a run as lines', () => {
         { phase: 'paused', steps: [] },
         { paused: { by: 'bob', reason: 'lunch', sinceMs: NOW - 60_000 } },
       ),
-      says: 'Paused by bob 1 min 00 s ago: lunch',
+      says: 'Paused by bob (unverified) 1 min 00 s ago: lunch',
     },
     {
       why: 'queued behind another run',

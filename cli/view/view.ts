@@ -1,3 +1,4 @@
+import { identityText } from '../../dsl/policy/person.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { besideRecovery, recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
@@ -69,7 +70,11 @@ function timeOf({ status, startedMs, endedMs, untilMs }: StepView, now: number):
   return endedMs === undefined ? '' : elapsed(endedMs - startedMs)
 }
 
-function headLines(run: RunSnapshot, { columns, colour, now }: ViewOptions): readonly string[] {
+function headLines(
+  run: RunSnapshot,
+  { columns, colour, now, rows = Infinity }: ViewOptions,
+): readonly string[] {
+  const isBrief = rows < ROOMY_ROWS
   const phase = run.phase ?? 'starting'
   const took = elapsed((run.endedMs ?? now) - run.startedMs)
   const title = run.status === undefined ? run.runbook : plainLine(run.status.title)
@@ -79,6 +84,15 @@ function headLines(run: RunSnapshot, { columns, colour, now }: ViewOptions): rea
     // A cut link would not work.
     ...(run.link === undefined ? [] : [styled(run.link, 'dim', colour)]),
     `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, phaseStyles[phase], colour)}`,
+    ...(isBrief || !run.by
+      ? []
+      : [
+          styled(
+            fitted(plainLine(`Started by ${identityText({ ...run, by: run.by })}`), columns),
+            'dim',
+            colour,
+          ),
+        ]),
   ]
 }
 

@@ -1,3 +1,5 @@
+import type { Signature } from '../policy/signed.ts'
+
 /** An alert as Quorate keeps it. Its texts come from outside, and are cut to a length. */
 export interface Alert {
   /** A digest of its labels. It is the same in every delivery. */
@@ -15,6 +17,8 @@ export interface Alert {
   readonly receivedMs: number
   /** The runbooks that its rule lets start without a person. */
   readonly unattended?: readonly string[]
+  /** The receiver's signature, if it has a key. */
+  readonly signature?: Signature
 }
 
 /** The cluster and the runbook that an alert names. Alerts with the same target share one incident. */

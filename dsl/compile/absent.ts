@@ -1,7 +1,7 @@
 import type { TypeScope } from './compiler.ts'
 import type { StepKind } from './runbook-schema.ts'
 import { ownFields, type CompileContext } from './step-site.ts'
-import { entryOf } from '../yaml/yaml-node.ts'
+import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
 /** The scope after a step. Values from inside a step that may not have run cannot be read. */
 export function scopeAfter(context: CompileContext, inner: TypeScope, kind: StepKind): TypeScope {
@@ -15,6 +15,7 @@ function whyAbsent(context: CompileContext, kind: StepKind): string | undefined 
   const step = kind === 'steps' || kind === 'forEach' || kind === 'parallel' ? 'the group' : 'the step'
   const { skippable, onFailure } = ownFields(context)
   if (entryOf(context.node, 'if')) return `${step} has an "if"`
+  if (entryOf(childOf(context.node, 'approve'), 'inAdvance')) return `${step} may be approved in advance`
   if (entryOf(context.node, 'rescue')) return `${step} may fail and be rescued`
   if (skippable) return `${step} may be skipped`
   return onFailure === 'continue' ? `${step} may fail while the run continues` : undefined

@@ -2,7 +2,9 @@ import { compileAnswer } from './compile-answer.ts'
 import { compileTemplate } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain } from './compiler.ts'
-import type { Question, Template } from '../program/program.ts'
+import { compileCondition } from './compile-expression.ts'
+import { harmKinds } from '../program/harm.ts'
+import type { Expression, Question, Step, Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
 import { rejectKey, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { objectType, text, typeOfInput } from '../expression/types.ts'
@@ -21,14 +23,50 @@ export function approveBody(context: CompileContext, source: StepSource['approve
     rejectKey(context, 'approve', { code: 'STEP_KEY', message })
   }
   const { people, notRequester } = source.approve
-  const question = compileQuestion(context, childOf(node, 'approve'), source.approve)
+  const map = childOf(node, 'approve')
+  const question = compileQuestion(context, map, source.approve)
+  const covers = compileCovers(context, childOf(map, 'covers'))
   const fields = question && {
     kind: 'approve' as const,
     ...question,
     ...(people > 1 ? { people } : {}),
     ...(notRequester ? { notRequester: true as const } : {}),
+    ...(covers && { covers }),
   }
   return { fields, scope: withOutputs(scope, source.id, answer), changes: false }
+}
+
+function compileCovers(context: CompileContext, node: YamlNode | undefined): Template | undefined {
+  if (node?.kind !== 'map') return undefined
+  const entries = node.entries.map(({ key, value }) => {
+    const { template, type } = compileTemplate(context, value)
+    const wanted = key === 'harm' || key === 'source' ? 'string' : 'int'
+    const isWrongKind =
+      key === 'harm' && template.kind === 'literal' && !harmKinds.some((one) => one === template.value)
+    if (isWrongKind || (type.kind !== wanted && type.kind !== 'dyn')) {
+      const rule =
+        key === 'harm' ? `one of ${harmKinds.join(', ')}` : wanted === 'int' ? 'a whole number' : 'a string'
+      complain(context.compiler, value.range, { code: 'WRONG_VALUE', message: `"${key}" must be ${rule}.` })
+    }
+    return [key === 'harm' ? 'kind' : key, template] as const
+  })
+  return { kind: 'map', entries: Object.fromEntries(entries) }
+}
+
+/** Joins `inAdvance` with the condition of an `approve` step, so that everything which reads conditions knows of it. */
+export function withAdvance(context: CompileContext, step: Step): Step {
+  const node = childOf(childOf(context.node, 'approve'), 'inAdvance')
+  const advance = node && compileCondition(context, node)
+  if (step.kind !== 'approve' || advance === undefined) return step
+  const own = step.if
+  const doubles = [...(own?.doubles ?? []), ...(advance.doubles ?? [])]
+  const condition: Expression = {
+    source: `${own ? `(${own.source}) && ` : ''}!(${advance.source})`,
+    at: advance.at,
+    roots: [...new Set([...(own?.roots ?? []), ...advance.roots])],
+    ...(doubles.length > 0 && { doubles }),
+  }
+  return { ...step, if: condition, inAdvance: own ? { if: own } : {} }
 }
 
 export function manualBody(context: CompileContext, source: StepSource['manual']): StepBody {

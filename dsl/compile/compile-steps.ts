@@ -1,6 +1,6 @@
 import { scopeAfter } from './absent.ts'
 import { compileAround } from './compile-around.ts'
-import { approveBody, askBody, manualBody } from './compile-asking.ts'
+import { approveBody, askBody, manualBody, withAdvance } from './compile-asking.ts'
 import { gateBody, usesBody } from './compile-call.ts'
 import { callBody } from './compile-callee.ts'
 import { compileCondition } from './compile-expression.ts'
@@ -115,7 +115,7 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
     ...(undo !== undefined && { undo }),
     ...around,
   }
-  const step: Step | undefined = body.fields === undefined ? undefined : { ...common, ...body.fields }
+  const step = body.fields && withAdvance(context, { ...common, ...body.fields })
   if (step !== undefined) warnOfRejection(context, step)
   return { step, scope: scopeAfter(context, body.scope, read.kind), changes }
 }

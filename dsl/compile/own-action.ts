@@ -25,6 +25,7 @@ export interface OwnAction {
   readonly run: string | readonly string[]
   /** Inputs whose value is a reference to a secret. The program gets the secret itself. */
   readonly secrets: readonly string[]
+  readonly harm?: 'outage' | 'data-loss'
 }
 
 const fieldName = z.string().regex(/^[A-Za-z][A-Za-z0-9_]*$/, {
@@ -63,6 +64,12 @@ export const ownActionSchema = z.strictObject({
     .describe(
       'read: it changes nothing, so plans run it and gates repeat it. change: it changes something. disrupt: it takes `host` out of service, and with it the member of a cluster there.',
     ),
+  harm: z
+    .enum(['outage', 'data-loss'])
+    .describe(
+      'It stops a whole cluster, or loses data of it. Under a policy, a run needs an approval for that.',
+    )
+    .optional(),
   inputs: z.record(fieldName, input).describe('The inputs, which the program gets as JSON.').default({}),
   outputs: z.record(fieldName, output).describe('The outputs, which the program prints as JSON.').default({}),
   on: z
@@ -109,7 +116,7 @@ export function readOwnAction(file: string, text: string): Checked<OwnAction> {
 type Complain = (path: Path, message: string) => void
 
 function actionFrom(file: string, asked: OwnActionSource, complain: Complain): OwnAction {
-  const { name, title, description, effect, inputs, outputs, on, run, timeout } = asked
+  const { name, title, description, effect, inputs, outputs, on, run, timeout, harm } = asked
   const disrupts = effect === 'disrupt'
   const needed = [
     ...(on === 'host' || disrupts ? ['host'] : []),
@@ -130,11 +137,13 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): O
   const timeoutMs = parseDuration(timeout)
   if (timeoutMs === undefined || timeoutMs < 1000)
     complain(['timeout'], 'This must be a duration of at least 1s, such as 10m.')
+  if (harm !== undefined && effect === 'read') complain(['harm'], 'An action that only reads does no harm.')
   const attempts = effect === 'read' ? 3 : 1
   return {
     file,
     on,
     run: run ?? [],
+    ...(harm && { harm }),
     secrets: Object.keys(inputs).filter((key) => inputs[key]?.secret === true),
     spec: {
       name,

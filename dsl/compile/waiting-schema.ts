@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { oneOrMoreRoles } from '../policy/policy.ts'
 import { answerTypes } from '../program/answer.ts'
+import { harmKinds } from '../program/harm.ts'
 import { inputSchema } from './input-schema.ts'
 import { durationRule } from '../util/duration.ts'
 
@@ -20,6 +21,9 @@ const question = {
     )
     .optional(),
 }
+
+const revision = (meaning: string) =>
+  z.union([z.int(), z.string()]).describe(`${meaning} -1 if it is unknown.`).optional()
 
 const time = z.strictObject({
   until: z
@@ -48,6 +52,23 @@ export const waitingKeys = {
         .boolean()
         .describe('Whether the person who started the run may not approve.')
         .default(false),
+      covers: z
+        .strictObject({
+          harm: z.string().describe(`${harmKinds.join(', ')}, or an expression that returns one of them.`),
+          source: z.string().describe('The origin of restored data: HOST:PATH, or HOST.').optional(),
+          revision: revision('The last revision that is kept.'),
+          knownRevision: revision('The last revision that is lost.'),
+        })
+        .describe(
+          'The harm that the approval covers. Under a policy, later steps within it do not ask again.',
+        )
+        .optional(),
+      inAdvance: z
+        .string()
+        .describe(
+          'A condition. If it is true, the requester approves in advance, where the policy accepts that.',
+        )
+        .optional(),
       ...question,
     })
     .describe('Waits until a person approves. If the person rejects, the step fails with their comment.'),

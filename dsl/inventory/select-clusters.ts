@@ -19,24 +19,35 @@ export function selectClusters(selection: string | readonly string[], clusters: 
     .flatMap((text) => text.split(','))
     .map((term) => term.trim())
     .filter((term) => term !== '')
-  const wanted = terms.filter((term) => !term.startsWith('!'))
-  const unwanted = terms.filter((term) => term.startsWith('!')).map((term) => term.slice(1).trim())
-  const unused = [...wanted, ...unwanted].find((term) => matching(term, clusters).length === 0)
+  const all = Object.keys(clusters)
+  const selected = (some: readonly string[]) =>
+    all.filter((name) => isSelected(some, name, clusters[name]?.labels ?? {}))
+  const unused = terms.map(withoutNot).find((term) => selected([term]).length === 0)
   if (unused !== undefined) return { ok: false, message: noMatch(unused, clusters) }
-  const excluded = new Set(unwanted.flatMap((term) => matching(term, clusters)))
-  const included = wanted.length === 0 && unwanted.length > 0 ? ['*'] : wanted
-  const names = new Set(
-    included.flatMap((term) => matching(term, clusters)).filter((name) => !excluded.has(name)),
-  )
-  if (names.size === 0)
+  const names = terms.length === 0 ? [] : selected(terms)
+  if (names.length === 0)
     return { ok: false, message: `"${terms.join(',')}" selects no cluster. ${available(clusters)}` }
-  return { ok: true, names: [...names].toSorted() }
+  return { ok: true, names: names.toSorted() }
 }
 
-const matching = (term: string, clusters: Clusters): readonly string[] =>
-  Object.keys(clusters).filter((name) =>
-    term.split('&').every((part) => matches(part.trim(), name, clusters[name]?.labels ?? {})),
+/** True if a cluster matches one of the terms, and none of those with `!`. */
+export function isSelected(
+  terms: readonly string[],
+  name: string,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  const isMatch = (term: string): boolean =>
+    withoutNot(term)
+      .split('&')
+      .every((part) => matches(part.trim(), name, labels))
+  const wanted = terms.filter((term) => !term.startsWith('!'))
+  return (
+    (wanted.length === 0 || wanted.some(isMatch)) &&
+    !terms.some((term) => term.startsWith('!') && isMatch(term))
   )
+}
+
+const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 
 function matches(part: string, name: string, labels: Readonly<Record<string, string>>): boolean {
   const at = part.indexOf('=')

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { ChatAbility } from './chat-grant.ts'
-import { clustersInChat, clusterToAllow, whyNotInChat } from './chat-policy.ts'
+import type { Ability } from './rules.ts'
+import { chatTargetOf, whyNotInChat } from './chat-policy.ts'
 import type { Policy } from './policy.ts'
 
 const policy: Policy = {
@@ -12,7 +12,9 @@ const policy: Policy = {
   },
 }
 
-test.each<[string, ChatAbility, string | undefined]>([
+const on = (cluster?: string) => ({ clusters: cluster === undefined ? undefined : [cluster] })
+
+test.each<[string, Ability, string | undefined]>([
   ['ada', 'run', 'demo'],
   ['Ada@matrix', 'decide', 'staging-eu'],
   ['ada', 'look', 'prod'],
@@ -21,10 +23,10 @@ test.each<[string, ChatAbility, string | undefined]>([
   ['ada', 'run', undefined],
   ['grace@office', 'run', 'demo'],
 ])('%s may %s on %s', (person, ability, cluster) =>
-  expect(whyNotInChat(policy, person, ability, cluster)).toBeUndefined(),
+  expect(whyNotInChat(policy, person, ability, on(cluster))).toBeUndefined(),
 )
 
-test.each<[string, ChatAbility, string | undefined, string]>([
+test.each<[string, Ability, string | undefined, string]>([
   ['ada', 'run', 'prod', 'ada may not start runs on prod from a chat room, only on demo and staging-*.'],
   ['bob', 'run', 'demo', 'bob may not start runs from a chat room. Only the role operator may.'],
   ['bob', 'decide', undefined, 'bob may not decide about runs from a chat room. Only the role operator may.'],
@@ -42,25 +44,46 @@ test.each<[string, ChatAbility, string | undefined, string]>([
     'grace@home may not start runs from a chat room. Only the role operator may.',
   ],
 ])('%s may not %s on %s', (person, ability, cluster, sentence) =>
-  expect(whyNotInChat(policy, person, ability, cluster)).toBe(sentence),
+  expect(whyNotInChat(policy, person, ability, on(cluster))).toBe(sentence),
 )
 
 test.each([
   ['no policy', undefined],
   ['a policy without chat', { roles: policy.roles, decisions: {} }],
 ])('with %s nobody may do anything', (_what, none) => {
-  expect(whyNotInChat(none, 'ada', 'look', undefined)).toMatch(/^Nobody may do anything from a chat room/)
-  expect(clustersInChat(none, 'ada', 'look')('demo')).toBe(false)
+  expect(whyNotInChat(none, 'ada', 'look', {})).toMatch(/^Nobody may do anything from a chat room/)
 })
 
-test('lists contain only the clusters that a person may see', () => {
-  const clusters = ['demo', 'staging-eu', 'prod']
-  expect(clusters.filter(clustersInChat(policy, 'ada', 'decide'))).toEqual(['demo', 'staging-eu'])
-  expect(clusters.filter(clustersInChat(policy, 'eve', 'look'))).toEqual([])
+test('the rules under "allow" apply to chat rooms, with their runbooks and labels', () => {
+  const allow = [
+    {
+      name: 'backups',
+      roles: ['viewer'],
+      may: ['run' as const],
+      runbooks: ['etcd-backup'],
+      clusters: ['team=a'],
+    },
+  ]
+  const cluster = (team: string) => ({ labels: { team }, members: {}, spares: [] })
+  const inventory = { hosts: {}, clusters: { a: cluster('a'), b: cluster('b') } }
+  const may = (runbook: string, name?: string) =>
+    whyNotInChat(
+      { roles: policy.roles, decisions: {}, allow },
+      'bob',
+      'run',
+      { runbook, ...on(name) },
+      inventory,
+    ) === undefined
+  expect([
+    may('etcd-backup'),
+    may('etcd-backup', 'a'),
+    may('etcd-backup', 'b'),
+    may('etcd-shrink', 'a'),
+  ]).toEqual([true, true, false, false])
 })
 
 test('a run that changes something without a cluster needs the permission on all clusters', () => {
-  const cluster = clusterToAllow({ lock: 'demo' })
+  const cluster = chatTargetOf({ runbook: 'reboot', lock: 'demo' })
   expect(whyNotInChat(policy, 'ada', 'decide', cluster)).toMatch(
     /without a cluster .* needs `clusters: '\*'`/,
   )

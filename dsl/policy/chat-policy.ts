@@ -1,69 +1,90 @@
 import { incidentWorkflow } from '../program/incident.ts'
 import { listed } from '../util/near.ts'
-import type { ChatAbility } from './chat-grant.ts'
+import { inspection, noInventory, permit, type RuledInventory, type RunTarget, targetOf } from './permit.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
-import { fits } from '../util/wildcard.ts'
+import type { Ability, Grant } from './rules.ts'
 
 /** Stands for what a run without a cluster changes. It may be anything, so only the pattern `*` fits it. */
 export const outsideClusters = '*'
 
-/** The cluster on which a person needs a permission for a run. Undefined for a run that has none and locks nothing. */
-export const clusterToAllow = (run: {
-  readonly cluster?: string
-  readonly lock?: string
-}): string | undefined => run.cluster ?? (run.lock === undefined ? undefined : outsideClusters)
+/** The runs that a chat command is about. Without `clusters`, the permission on any cluster is enough. */
+export interface ChatTarget {
+  readonly runbook?: string | undefined
+  readonly clusters?: readonly string[] | undefined
+  /** The target that the worker has found for the run, if it is known. Only rules under `allow` use it. */
+  readonly admitted?: RunTarget | undefined
+}
 
-/** The permissions that a decision needs. The yes to an incident starts a run. */
-export const abilitiesFor = (runbook: string, decision: string | undefined): readonly ChatAbility[] =>
-  runbook === incidentWorkflow && decision === 'approve' ? ['decide', 'run'] : ['decide']
+export function chatTargetOf(run: {
+  readonly runbook: string
+  readonly cluster?: string | undefined
+  readonly lock?: unknown
+  readonly status?: { readonly target?: RunTarget } | undefined
+}): ChatTarget {
+  const cluster = run.cluster ?? (run.lock === undefined ? undefined : outsideClusters)
+  const runbook = run.runbook === incidentWorkflow ? inspection : run.runbook
+  return { runbook, clusters: cluster === undefined ? [] : [cluster], admitted: run.status?.target }
+}
 
-/**
- * Explains why a person lacks a permission in chat rooms. Undefined if they have it. Without a `cluster`, the
- * permission on any cluster is enough.
- */
+/** The permissions that a decision needs. It may start a run: that of an incident's proposal, or of a request. */
+export function abilitiesFor(
+  runbook: string,
+  decision: string | undefined,
+  isRequest = false,
+): readonly Ability[] {
+  if (isRequest) return ['run']
+  return runbook === incidentWorkflow && decision === 'approve' ? ['decide', 'run'] : ['decide']
+}
+
+/** Explains why a person lacks a permission in chat rooms. Undefined if they have it. */
 export function whyNotInChat(
   policy: Policy | undefined,
   person: string,
-  ability: ChatAbility,
+  ability: Ability,
+  { runbook, clusters, admitted }: ChatTarget,
+  inventory: RuledInventory = noInventory,
+): string | undefined {
+  if (policy?.allow === undefined)
+    return (clusters?.length ? clusters : [undefined])
+      .map((cluster) => whyNotByChatRules(policy, person, ability, cluster))
+      .find((why) => why !== undefined)
+  const named = clusters?.filter((name) => name !== outsideClusters)
+  // The worker checks a start again, when it knows the hosts.
+  const isOpen = named === undefined || (named.length === 0 && (ability === 'run' || ability === 'plan'))
+  const places = isOpen ? {} : targetOf({ runbook: '', clusters: named }, inventory)
+  const target = admitted ?? { ...places, runbook }
+  const permission = permit({ ...policy, allow: policy.allow }, { person, ability, target }, inventory)
+  return permission.ok ? undefined : permission.why
+}
+
+/** The rules under `chat` are checked for one cluster at a time, and no permission includes another. */
+function whyNotByChatRules(
+  policy: Policy | undefined,
+  person: string,
+  ability: Ability,
   cluster: string | undefined,
 ): string | undefined {
   if (policy?.chat === undefined)
-    return 'Nobody may do anything from a chat room, because the policy has no `chat` section with permissions.'
-  const clusters = clustersOf(policy, person, ability)
-  if (clusters.length === 0) {
-    const able = Object.entries(policy.chat).flatMap(([role, { may }]) =>
-      may.includes(ability) ? [role] : [],
-    )
-    const whose = able.length === 0 ? 'No role may' : `Only the role ${listed(able)} may`
-    return `${person} may not ${words[ability]} from a chat room. ${whose}.`
-  }
-  if (cluster === undefined || clusters.some((one) => fits(one, cluster))) return undefined
-  if (cluster === outsideClusters)
-    return `${person} may not ${words[ability]} without a cluster from a chat room, only on ${listed(clusters)}. That needs \`clusters: '*'\` in the policy.`
-  return `${person} may not ${words[ability]} on ${cluster} from a chat room, only on ${listed(clusters)}.`
+    return 'Nobody may do anything from a chat room, because the policy has no rules under `allow`.'
+  const able = Object.entries(policy.chat).filter(([, { may }]) => may.includes(ability))
+  const allow = able.map(([role, rule]): Grant => ({ ...rule, name: role, roles: [role] }))
+  const target = cluster === undefined ? {} : { clusters: cluster === outsideClusters ? [] : [cluster] }
+  if (permit({ ...policy, allow }, { person, ability, target }, noInventory).ok) return undefined
+  const theirs = able.filter(([role]) => isAmong(person, policy.roles[role] ?? []))
+  const clusters = listed([...new Set(theirs.flatMap(([, rule]) => rule.clusters))])
+  const refusal = `${person} may not ${words[ability]}`
+  if (theirs.length === 0)
+    return `${refusal} from a chat room. ${able.length === 0 ? 'No role' : `Only the role ${listed(able.map(([role]) => role))}`} may.`
+  return cluster === outsideClusters
+    ? `${refusal} without a cluster from a chat room, only on ${clusters}. That needs \`clusters: '*'\` in the policy.`
+    : `${refusal} on ${cluster} from a chat room, only on ${clusters}.`
 }
 
-/** Returns a filter for the clusters on which a person has a permission. */
-export function clustersInChat(
-  policy: Policy | undefined,
-  person: string,
-  ability: ChatAbility,
-): (cluster: string) => boolean {
-  const clusters = clustersOf(policy, person, ability)
-  return (cluster) => clusters.some((one) => fits(one, cluster))
-}
-
-function clustersOf(policy: Policy | undefined, person: string, ability: ChatAbility): readonly string[] {
-  const granted = Object.entries(policy?.chat ?? {}).filter(
-    ([role, { may }]) => may.includes(ability) && isAmong(person, policy?.roles[role] ?? []),
-  )
-  return [...new Set(granted.flatMap(([, { clusters }]) => clusters))]
-}
-
-const words: Readonly<Record<ChatAbility, string>> = {
+const words: Readonly<Record<Ability, string>> = {
   look: 'look at runs',
   plan: 'plan',
   run: 'start runs',
   decide: 'decide about runs',
+  override: 'override guards',
 }

@@ -24,5 +24,7 @@ export const participles = { approve: 'approved', confirm: 'confirmed', answer: 
 /** The decision that lets a run go on after a question. */
 export const consentTo = (question: {
   readonly manual?: true
+  readonly request?: true
   readonly answer?: object
-}): keyof typeof participles => (question.answer ? 'answer' : question.manual ? 'confirm' : 'approve')
+}): keyof typeof participles =>
+  question.answer ? 'answer' : (question.manual ?? question.request) ? 'confirm' : 'approve'

@@ -3,17 +3,17 @@ import type { Policy } from './policy.ts'
 /** Describes how a valid policy can leave a run waiting with nobody to decide. One sentence with its remedy each. */
 export function policyWarnings(policy: Policy | undefined): readonly string[] {
   if (policy === undefined) return []
-  const { signers = {}, unsigned, requesterApproves, chat } = policy
+  const { signers = {}, unsigned, requesterApproves, chat, allow, emergency } = policy
   const hasPersonalKey = Object.values(signers).some(({ people }) => people !== undefined)
   return [
-    ...(chat !== undefined && unsigned === 'refuse' && !hasPersonalKey
+    ...((chat ?? allow) !== undefined && unsigned === 'refuse' && !hasPersonalKey
       ? [
           'WARNING: by this policy only the chat bot can decide. While it is down, nobody can retry or approve. Set `unsigned: accept`, or add personal keys with `people` (`quorate key`).',
         ]
       : []),
-    ...(requesterApproves === false
+    ...(requesterApproves === false && emergency === undefined
       ? [
-          'WARNING: by this policy a person who is alone on call cannot approve a recovery that they started. If that can happen, set `requesterApproves: true`.',
+          'WARNING: by this policy a person who is alone on call cannot approve a recovery that they started. If that can happen, name a role under `emergency`, or set `requesterApproves: true`.',
         ]
       : []),
   ]

@@ -1,15 +1,25 @@
 import { z } from 'zod'
-import { type ChatGrant, chatGrant } from './chat-grant.ts'
+import {
+  type ChatGrant,
+  chatGrantSchema,
+  type Grant,
+  grantSchema,
+  oneOrMore,
+  type Requirement,
+  requirementSchema,
+  roleName,
+  type RuleScope,
+} from './rules.ts'
 import { type DecisionName, decisionNames } from './decision-names.ts'
 import { checkShape } from '../yaml/check-shape.ts'
-import { mapValues } from '../util/json.ts'
+import { isAmong, personOf } from './person.ts'
 import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt, sortProblems, type Source } from '../yaml/source.ts'
 import { nodeAt, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** Defines who may decide. It is separate from runbooks, so that teams of any size can use the same runbook. */
+/** Defines who may start runs and decide. It is separate from runbooks, so that teams of any size can use the same runbook. */
 export interface Policy {
   /** People by role. */
   readonly roles: Readonly<Record<string, readonly string[]>>
@@ -21,9 +31,23 @@ export interface Policy {
   readonly unsigned?: 'refuse' | 'accept'
   /** True if people may approve runs that they started. Always set if there are signers. Default: true. */
   readonly requesterApproves?: boolean
-  /** Permissions in chat rooms by role. Without them, nobody may do anything there. */
+  /** Permissions on every channel. With them, workers execute only the runs that they have admitted. */
+  readonly allow?: readonly Grant[]
+  readonly require?: readonly (RuleScope & Requirement)[]
+  /** The roles that may approve alone in an emergency. */
+  readonly emergency?: readonly string[]
+  /** The other names of people, by their name in the roles. */
+  readonly aliases?: Readonly<Record<string, readonly string[]>>
+  /** True if an answer has to name its question. */
+  readonly requireAsk?: true
+  /** Permissions in chat rooms by role, for policies without `allow`. */
   readonly chat?: Readonly<Record<string, ChatGrant>>
 }
+
+/** A policy that governs starts. */
+export type GoverningPolicy = Policy & Required<Pick<Policy, 'allow'>>
+
+export const governs = (policy: Policy | undefined): policy is GoverningPolicy => policy?.allow !== undefined
 
 export interface Signer {
   /** `ed25519:` and the 32 bytes of the public key in base64. */
@@ -32,15 +56,11 @@ export interface Signer {
   readonly people?: readonly string[] | undefined
 }
 
-const roleName = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/, {
-  error: 'A role must start with a letter and contain only letters, digits, "_" and "-".',
-})
-
 const person = z.string().regex(/^\S(.{0,198}\S)?$/, {
   error: 'Write a person as a name of at most 200 characters: ada, or ada@laptop.',
 })
 
-export const oneOrMoreRoles = z.union([roleName, z.array(roleName).min(1)])
+export const oneOrMoreRoles = oneOrMore(roleName)
 
 const decisionRoles = oneOrMoreRoles.describe('The role that may decide, or several roles.').optional()
 
@@ -83,7 +103,9 @@ export const policySchema = z.strictObject({
     .optional(),
   unsigned: z
     .enum(['refuse', 'accept'])
-    .describe('How to treat unsigned decisions. Default: `refuse` if there are signers, else `accept`.')
+    .describe(
+      'How to treat unsigned decisions, and with `allow` unsigned starts. Default: `refuse` if there are signers, else `accept`.',
+    )
     .optional(),
   requesterApproves: z
     .boolean()
@@ -91,9 +113,32 @@ export const policySchema = z.strictObject({
       'Whether people may approve runs that they started. Default: false if there are signers, else true.',
     )
     .optional(),
+  allow: z
+    .array(grantSchema)
+    .max(1000)
+    .describe(
+      'Who may do what, on every channel. Without it, everybody who reaches Temporal may start any run.',
+    )
+    .optional(),
+  require: z
+    .array(requirementSchema)
+    .max(1000)
+    .describe('Approvals that runs need, whether or not their runbooks ask for them.')
+    .optional(),
+  emergency: oneOrMoreRoles
+    .describe('The role that may approve alone, with a personal key and a reason. Everybody is notified.')
+    .optional(),
+  aliases: z
+    .record(person, z.array(person).min(1))
+    .describe('The other names of each person, such as a login: `ada: [alovelace]`.')
+    .optional(),
+  requireAsk: z
+    .boolean()
+    .describe('Whether an answer has to name the number of its question. Default: false.')
+    .optional(),
   chat: z
-    .record(roleName, chatGrant)
-    .describe('Permissions in chat rooms by role. Without them, nobody may do anything there.')
+    .record(roleName, chatGrantSchema)
+    .describe('Permissions in chat rooms by role, for a policy without `allow`.')
     .optional(),
 })
 
@@ -105,14 +150,20 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
   const shaped = checkShape(source, root, policySchema, 'a policy')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
   const policy = policyFrom(shaped.value)
-  const problems = [...unknownRoles(source, root, policy), ...unsignable(source, root, policy)]
+  const problems = [
+    ...unknownRoles(source, root, policy),
+    ...unsignable(source, root, policy),
+    ...conflicts(policy).map(({ path, message }) =>
+      problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', message }),
+    ),
+  ]
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
   return { ok: true, value: policy }
 }
 
 /** Fills in the defaults. */
 function policyFrom(given: z.output<typeof policySchema>): Policy {
-  const { roles, signers, chat } = given
+  const { roles, signers, chat, allow, require, emergency, aliases, requireAsk } = given
   const { unsigned = signers && 'refuse', requesterApproves = signers && false } = given
   return {
     roles,
@@ -125,19 +176,28 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
     ...(signers !== undefined && { signers }),
     ...(unsigned !== undefined && { unsigned }),
     ...(requesterApproves !== undefined && { requesterApproves }),
-    ...(chat !== undefined && {
-      chat: mapValues(chat, ({ clusters, may }) => ({ clusters: [clusters].flat(), may })),
-    }),
+    ...(allow && { allow }),
+    ...(require && { require }),
+    ...(emergency !== undefined && { emergency: [emergency].flat() }),
+    ...(aliases && { aliases }),
+    ...(requireAsk === true && { requireAsk }),
+    ...(chat && { chat }),
   }
 }
 
 function unknownRoles(source: Source, root: YamlNode, policy: Policy): readonly Problem[] {
-  const { roles, decisions, chat = {} } = policy
+  const { roles, decisions, chat = {}, emergency = [] } = policy
   const named = [
     ...Object.entries(decisions).flatMap(([name, needed]) =>
       needed.map((role) => ({ role, path: ['decisions', name] })),
     ),
     ...Object.keys(chat).map((role) => ({ role, path: ['chat', role] })),
+    ...emergency.map((role) => ({ role, path: ['emergency'] })),
+    ...(['allow', 'require'] as const).flatMap((key) =>
+      (policy[key] ?? []).flatMap((rule, at) =>
+        (rule.roles ?? []).map((role) => ({ role, path: [key, at, 'roles'] })),
+      ),
+    ),
   ]
   return named
     .filter(({ role }) => !Object.hasOwn(roles, role))
@@ -154,6 +214,38 @@ function unsignable(source: Source, root: YamlNode, { signers, unsigned }: Polic
       message: 'The policy refuses unsigned decisions, but has no signers.',
       hint: 'Add a key under "signers" (`quorate key` prints one), or remove both keys.',
     }),
+  ]
+}
+
+/** Finds keys that contradict each other, or that give one person two identities. */
+function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles }: Policy) {
+  const found = (is: boolean, path: readonly string[], message: string) => (is ? [{ path, message }] : [])
+  const keys = Object.entries(signers)
+  const people = new Set([...Object.values(roles).flat(), ...Object.keys(aliases)].map(personOf))
+  return [
+    ...found(!!allow && !!chat, ['chat'], '"allow" applies to chat rooms too. Move these rules there.'),
+    ...found(
+      !!emergency && keys.length === 0,
+      ['emergency'],
+      'Emergency access needs personal keys under "signers".',
+    ),
+    ...keys.flatMap(([name, { key }], at) =>
+      found(
+        !!allow && keys.findIndex(([, other]) => other.key === key) < at,
+        ['signers', name],
+        'Another signer has the same key. Each person needs a key of their own.',
+      ),
+    ),
+    ...Object.entries(aliases).flatMap(([name, others]) =>
+      others.flatMap((alias) =>
+        found(
+          (personOf(alias) !== personOf(name) && people.has(personOf(alias))) ||
+            Object.entries(aliases).some(([one, theirs]) => one !== name && isAmong(alias, theirs)),
+          ['aliases', name],
+          `"${alias}" is the name of another person too. Use only one name for each person in the roles.`,
+        ),
+      ),
+    ),
   ]
 }
 

@@ -210,6 +210,13 @@ export interface ApproveStep extends StepBase, Question {
   readonly people?: number
   /** True if the person who started the run may not approve. */
   readonly notRequester?: true
+  /** The harm that the approval covers: a map with the fields of `Harm`, without `cluster`. */
+  readonly covers?: Template
+  /**
+   * Set if the requester can approve in advance. The step's own `if` is false then, and this one is the condition as the
+   * runbook has it. A run asks in spite of the advance approval if its policy does not accept that.
+   */
+  readonly inAdvance?: { readonly if?: Expression }
 }
 
 /** Waits until a person confirms that they did something by hand. The outputs are those of an approval. */

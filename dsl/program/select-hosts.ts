@@ -73,7 +73,7 @@ const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 const keyOf = (label: string): string => label.slice(0, label.indexOf('=')).trim()
 
 /** The hosts that one term names, whether it adds, narrows or excludes them. */
-function hostsMatching(term: string, inventory: SelectableHosts): readonly string[] {
+export function hostsMatching(term: string, inventory: SelectableHosts): readonly string[] {
   const parts = [...new Set(withoutNot(term).split('&'))]
   const [first = [], ...others] = parts.map((part) => hostsOfPart(part.trim(), inventory))
   const sets = others.map((hosts) => new Set(hosts))

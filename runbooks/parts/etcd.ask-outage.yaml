@@ -9,6 +9,7 @@ steps:
   - id: consent
     name: ${{ inputs.cluster }} does not answer while its only member is down
     approve:
+      covers: { harm: outage }
       message: |
         ${{ inputs.cluster }} has only one member. It does not answer from the stop of that member until its start,
         usually for some seconds. ${{ inputs.question }}

@@ -18,6 +18,7 @@ import {
 } from '../support/world.ts'
 import { connect, type CurrentRun } from '../../client/index.ts'
 import { decide } from '../../client/decide.ts'
+import { decisionStatement } from '../../dsl/policy/signed.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { campaignTest } from '../support/breadth.ts'
@@ -398,8 +399,8 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   const paused = await send()
   const { run } = await statusOf(id)
   const argument = { by: 'ada' }
-  const resume = { run, decision: 'resume', update: 'first', atMs: Date.now(), argument } as const
-  const signed = { ...argument, signature: sign.sign(resume) }
+  const resume = { run, decision: 'resume', update: 'first', argument } as const
+  const signed = { ...argument, signature: sign.sign(decisionStatement(resume)) }
   const replay = (updateId: string) => handle.executeUpdate('resume', { args: [signed], updateId })
   await replay('first')
   expect(await send()).toEqual(paused)

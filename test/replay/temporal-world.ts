@@ -177,6 +177,8 @@ export async function startTemporalWorld(
         'quorate.load': load,
         'quorate.evidence': ({ entries }: EvidenceRequest) => void written.push(...entries),
         'quorate.notify': (request: NotifyRequest) => notifyChannels(request, () => Promise.resolve(channels)),
+        'quorate.decision': () => ({}),
+        'quorate.ticket': () => undefined,
         'quorate.opening': async (request: OpeningRequest) => findOpening(request),
         'quorate.cluster': () => cluster.now(),
         'quorate.durations': (): Durations => ({ runs: 1, byStep: { '': 1000, a: 10 } }),

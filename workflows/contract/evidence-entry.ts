@@ -1,3 +1,4 @@
+import type { Harm } from '../../dsl/program/harm.ts'
 import type { DecisionKind, FailureKind, UpdateName } from './ports.ts'
 
 /** A question, a decision or a similar event of a run, as it is recorded. Times are ISO 8601 in UTC. */
@@ -18,8 +19,8 @@ interface Question {
   readonly ask: number
   readonly step: string
   readonly summary: string
-  /** The subject: an approval, manual work, a value, the override of a guard, or a failure of this kind. */
-  readonly what: 'approval' | 'manual' | 'value' | 'override' | FailureKind
+  /** The subject: an approval, manual work, a value, the override of a guard, an unsigned start, or a failure of this kind. */
+  readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
   /** The question or the failure. At most 4000 characters. */
   readonly message: string
   readonly offers: readonly DecisionKind[]
@@ -30,6 +31,8 @@ interface Question {
   readonly expires?: string
   /** The values that an `ask` allowed, in sentences. */
   readonly allows?: string
+  /** The harm that an approval covers. */
+  readonly harm?: Harm
 }
 
 /** An approval expired, because too few people answered. */
@@ -52,6 +55,11 @@ export interface DecisionEntry {
   readonly identity?: string
   /** The name of the signer in the policy. Missing if the decision is not signed. */
   readonly signer?: string
+  /** The person approved alone, with emergency access. */
+  readonly emergency?: true
+  /** The requester approved with an input of the run, such as `approved`. `harm` is what that covers. */
+  readonly inAdvance?: true
+  readonly harm?: Harm
   /** The kind of client, as in `UpdateArgument`. */
   readonly door: string
   readonly comment: string
@@ -69,4 +77,7 @@ export interface DecisionEntry {
 /** The run was asked to cancel. */
 interface CancelRequest {
   readonly kind: 'cancel'
+  /** Missing if the request named nobody, as one from the Temporal UI. */
+  readonly by?: string
+  readonly signer?: string
 }

@@ -1,3 +1,4 @@
+import type { Harm } from '../../dsl/program/harm.ts'
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
 import type { Effect, Json, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
@@ -75,6 +76,8 @@ export interface PlannedApproval {
   readonly people?: number
   /** The values that an `ask` allows, in sentences. Missing if they are not known yet. */
   readonly allows?: string
+  /** The harm that the approval covers, if it is known. */
+  readonly harm?: Harm
 }
 
 export interface PlannedMembership {

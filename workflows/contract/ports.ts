@@ -1,6 +1,8 @@
 import type { Availability } from '../../dsl/inventory/availability.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
+import type { Requirement } from '../../dsl/policy/rules.ts'
+import type { Harm, HarmKind } from '../../dsl/program/harm.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
@@ -17,6 +19,8 @@ export interface Ports {
   readonly unlimited?: true | undefined
   /** Called before each step. Returns a promise to wait for if the run has to let other runs go on. */
   readonly breathe?: (() => Promise<void> | undefined) | undefined
+  /** Missing without a policy, and in runs that are older than approvals as data. */
+  readonly policy?: PolicyPorts | undefined
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
   /** Sends a notice to people. It never throws. The answer says which channels took the notice. */
@@ -46,6 +50,20 @@ export interface Ports {
   report(view: RunView, allSteps: () => readonly StepView[]): void
 }
 
+/** The demands of a policy on the approvals of a run. */
+export interface PolicyPorts {
+  readonly requirements: readonly Requirement[]
+  /** Records that the requester approves in advance. Returns nothing if the policy does not accept that. */
+  approveInAdvance(step: string, approval: Approval): Promise<Decision | undefined>
+}
+
+/** The approvals that the executor checks an action against. */
+export interface RunApprovals {
+  /** The least harm that needs an approval. */
+  readonly from: HarmKind
+  readonly given: readonly Harm[]
+}
+
 /**
  * `step`: before an ordinary step. `always`: before a step in `always`, which a cancel does not stop. `ending`: the
  * same, in a run that has ended otherwise. Neither a pause nor a long history holds it up.
@@ -69,6 +87,7 @@ export interface ActionCall {
   /** A cancel does not stop the call. */
   readonly ignoresCancel?: true
   readonly overrides?: readonly Override[]
+  readonly approvals?: RunApprovals
 }
 
 /** An approval to override a guard for one call. `reason` was given at the start of the run. */
@@ -133,6 +152,8 @@ export interface ActionRequest {
   /** The timeout of this try. By default the timeout of the action. */
   readonly timeoutMs?: number
   readonly overrides?: readonly Override[]
+  /** Set under a policy. A worker that admits runs reads the approvals from the audit log instead. */
+  readonly approvals?: RunApprovals
 }
 
 export interface RunIdentity {
@@ -188,6 +209,10 @@ export interface Waiting {
   readonly deciders?: Readonly<Partial<Record<DecisionKind, Deciders>>>
   /** The run accepts only signed decisions. */
   readonly signedOnly?: true
+  /** The run accepts only answers with `ask`. */
+  readonly needsAsk?: true
+  /** The data that an approval of this question is bound to. A signed answer repeats it. */
+  readonly covers?: Covered
   readonly sinceMs: number
   readonly rollingBack: boolean
   /** Summaries of the steps that a rollback would undo, in its order. Above 100, the last one counts the rest. */
@@ -225,13 +250,28 @@ export interface Approval {
   readonly given?: readonly Decision[]
   /** The guard to override. */
   readonly overrides?: string
+  /** The harm that the approval covers. */
+  readonly harm?: Harm
+  /** The rules of the policy that apply to this harm. */
+  readonly required?: readonly Requirement[]
+  /** The run that an incident starts after the approval. */
+  readonly starts?: { readonly runbook: string; readonly inputs: Json }
+  /** Set if the question is whether an unsigned start may run. It is answered with `confirm`. */
+  readonly request?: true
 }
+
+/** The subject of an approval, as data. */
+export type Covered = Pick<Approval, 'harm' | 'overrides' | 'starts' | 'request'>
 
 export interface Decision {
   readonly kind: DecisionKind
   readonly by: string
   /** The comment, for an approval. */
   readonly reason: string
+  /** The signer who vouches for `by`. */
+  readonly signer?: string
+  /** The approval counts alone. */
+  readonly emergency?: true
   /** The checked value of an `answer`. */
   readonly value?: Json
 }
@@ -300,6 +340,8 @@ export interface RunState {
   /** The number of questions so far. */
   readonly asks?: number
   readonly overrides?: readonly OverrideUsed[]
+  /** The harms that people have approved so far. */
+  readonly approved?: readonly Harm[]
   /** The time at which the preconditions of all changes were met, or `over` once the first change has begun. */
   readonly preflight?: number | 'over'
 }

@@ -4,11 +4,24 @@ import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import type { Recovery } from '../../dsl/inventory/recovery.ts'
 import type { UiPaths } from '../../dsl/pages/run-page.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
+import type { RunTarget } from '../../dsl/policy/permit.ts'
+import type { Requirement } from '../../dsl/policy/rules.ts'
+import type { Signature, StartProof } from '../../dsl/policy/signed.ts'
+import type { Harm } from '../../dsl/program/harm.ts'
 import type { LockAddress, RunLock } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
 import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
-import type { GateCall, OverrideUsed, RunIdentity, RunState, RunView, UpdateName } from './ports.ts'
+import type {
+  Approval,
+  Covered,
+  GateCall,
+  OverrideUsed,
+  RunIdentity,
+  RunState,
+  RunView,
+  UpdateName,
+} from './ports.ts'
 import type { Announcing } from './notices.ts'
 import type { Fingerprint } from './plan.ts'
 
@@ -35,17 +48,30 @@ export interface UpdateArgument {
   /** The client that sent the update: `cli`, `api` or `chat:PLATFORM`. `temporal` by default. */
   readonly door?: string
   /** Required if the run's policy accepts only signed decisions. */
-  readonly signature?: DecisionSignature
+  readonly signature?: Signature
+  /** `Waiting.covers`, so that the signature binds what is approved. */
+  readonly covers?: Covered
+  /** Approves alone. Needs an emergency role, a personal key and a comment. */
+  readonly emergency?: true
 }
 
-/** A signature over `signedText`. */
-export interface DecisionSignature {
-  /** The name of the signer in the policy. */
-  readonly signer: string
-  /** The time of signing. The signature is valid for a few minutes. */
-  readonly atMs: number
-  /** Ed25519, base64. */
-  readonly value: string
+/** Input of the activity `quorate.decision`, which checks a decision against the policy as it is now. */
+export interface DecisionCheck {
+  readonly run: RunIdentity
+  readonly decision: UpdateName
+  /** The ID of the update. "" for an approval in advance. */
+  readonly update: string
+  readonly argument: UpdateArgument
+  /** The step and the terms of the question. */
+  readonly step?: string
+  readonly approval?: Pick<Approval, 'by' | 'required'> & Covered
+  /** The policy of the run. */
+  readonly policy: Policy
+}
+
+/** Missing `why` accepts the decision. */
+export interface DecisionVerdict {
+  readonly why?: string
 }
 
 /** The answer to an accepted update. */
@@ -71,6 +97,7 @@ export interface RunEvidence {
   readonly startedMs: number
   /** The person who started the run, and their reason. */
   readonly by: string
+  readonly signer?: string
   readonly reason: string
   readonly entries: readonly EvidenceEntry[]
   /** The number of the oldest entries that are missing here. The worker's record has all of them. */
@@ -91,13 +118,22 @@ export interface RunStatus {
   readonly run: RunIdentity
   readonly title: string
   readonly by: string
+  /** The signer who vouches for `by`. */
+  readonly signer?: string
+  /** Set if the policy governs starts. */
+  readonly target?: RunTarget
   readonly startedMs: number
   readonly inputs: Readonly<Record<string, Json>>
   readonly view: RunView
   /** The sha256 of the plan that the run carries out, in hex. */
   readonly plan?: string
   /** Set from the request to pause until `resume`. The run stops before its next step. */
-  readonly paused?: { readonly by: string; readonly reason: string; readonly sinceMs: number }
+  readonly paused?: {
+    readonly by: string
+    readonly signer?: string
+    readonly reason: string
+    readonly sinceMs: number
+  }
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   readonly cancelRequested: boolean
@@ -154,6 +190,9 @@ export interface RunMemo {
   readonly thread?: string
   /** Counts only if that incident has started the run. */
   readonly consent?: Consent
+  readonly proof?: StartProof
+  /** The run sets this once a worker has verified `by`, and removes a value from the client. */
+  readonly signer?: string
 }
 
 /** The yes to a proposal that has shown the first question of its run. */
@@ -161,7 +200,9 @@ export interface Consent {
   readonly incident: string
   readonly step: string
   readonly message: string
-  readonly author: Pick<DecisionEntry, 'by' | 'comment' | 'door' | 'identity' | 'signer'>
+  /** Under a policy, a question with a harm is matched on this instead of the text. */
+  readonly harm?: Harm
+  readonly author: Pick<DecisionEntry, 'by' | 'comment' | 'door' | 'identity' | 'signer' | 'emergency'>
 }
 
 /** The input of a fleet. */
@@ -185,6 +226,7 @@ export interface FleetLoadRequest {
   readonly run: LoadRequest['run']
   readonly by?: string
   readonly reason?: string
+  readonly proof?: StartProof
 }
 
 export interface FleetLoaded {
@@ -268,8 +310,9 @@ export interface LoadRequest {
   readonly planId?: string
   /** The plan to carry out, if the client has its pin. */
   readonly plan?: PlanPin
-  /** The run may override guards. */
-  readonly overrides?: true
+  /** The guards that the run may override. Older runs send `true`. */
+  readonly overrides?: readonly string[] | true
+  readonly proof?: StartProof
 }
 
 export interface LoadedRun {
@@ -287,6 +330,16 @@ export interface LoadedRun {
   readonly by: string
   /** The policy at the start of the run. Without one, everybody may decide. */
   readonly policy?: Policy
+  /** The signer who vouches for `by`. */
+  readonly signer?: string
+  /** Set under a policy, with the rules under `require` that apply. Missing in runs that are older than those. */
+  readonly requirements?: readonly Requirement[]
+  /** Set if the policy governs starts. */
+  readonly target?: RunTarget
+  /** The start is not signed, so the run waits until a permitted person confirms it. */
+  readonly isRequest?: true
+  /** The name that a confirmed request gave. That person counts as a requester too. */
+  readonly claimedBy?: string
   /** True if the Temporal server knows the search attributes of Quorate. */
   readonly attributes: boolean
   /** The time after which the worker of a silent activity counts as dead. */

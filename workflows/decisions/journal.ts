@@ -30,7 +30,7 @@ export class Journal {
   note(content: NewEntry, atMs: number): void {
     const entry: EvidenceEntry = { number: ++this.#last, at: new Date(atMs).toISOString(), ...content }
     this.#entries = [...this.#entries, entry].slice(-mostKept)
-    if (content.kind === 'decision' && content.outcome === 'refused') this.#refused++
+    if (content.kind === 'decision' && content.outcome === 'refused' && !content.inAdvance) this.#refused++
   }
 
   get entries(): readonly EvidenceEntry[] {

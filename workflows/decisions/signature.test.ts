@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { openSigningKey } from '../../client/signing.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import { signedText } from '../../dsl/policy/signed-decision.ts'
+import { decisionStatement, type SignedDecision, signedText } from '../../dsl/policy/signed.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-signature-'))
@@ -31,9 +31,9 @@ const decision = {
   argument: { by: 'ada', step: 'ok', ask: 1, hash, comment: 'schön 👍', door: 'cli', typed: 'h1' },
 } as const
 
-const sent = (by: typeof chat, signed: Parameters<typeof chat.sign>[0] = decision): SentDecision => ({
+const sent = (by: typeof chat, signed: SignedDecision & { atMs: number } = decision): SentDecision => ({
   ...signed,
-  argument: { ...signed.argument, signature: by.sign(signed) },
+  argument: { ...signed.argument, signature: by.sign(decisionStatement(signed), signed.atMs) },
   policy,
   nowMs,
 })
@@ -55,7 +55,7 @@ test('empty fields do not change the signature', () => {
 })
 
 const good = sent(chat)
-const signature = chat.sign(decision)
+const signature = chat.sign(decisionStatement(decision), nowMs)
 test.each<[string, Partial<SentDecision>]>([
   ['run', { run: { id: 'run-2', key: 'key-1' } }],
   ['execution', { run: { id: 'run-1', key: 'key-2' } }],
@@ -71,6 +71,8 @@ test.each<[string, Partial<SentDecision>]>([
     value: false,
     typed: 'h2',
     reason: 'more',
+    covers: { request: true },
+    emergency: true,
     signature: { ...signature, atMs: nowMs + 1 },
   }).map(([name, value]): [string, Partial<SentDecision>] => [
     name,
@@ -95,7 +97,7 @@ test.each<[string, SentDecision, RegExp]>([
   ],
   [
     'a stranger in the name of another',
-    sent({ ...chat, sign: (one) => ({ ...stranger.sign(one), signer: 'chat' }) }),
+    sent({ ...chat, sign: (...one) => ({ ...stranger.sign(...one), signer: 'chat' }) }),
     /^The signature of/,
   ],
   [
@@ -142,7 +144,7 @@ test('a key is created once, and only its owner can read it', () => {
 
 test('the signed text is plain JSON, so that other clients can sign too', () => {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519')
-  const text = signedText({ ...decision, signer: 'chat' })
+  const text = signedText(decisionStatement(decision), { signer: 'chat', atMs: nowMs })
   expect(JSON.parse(text)).toEqual({ format: 'quorate-decision/1', signer: 'chat', ...decision })
   const key = `ed25519:${publicKey.export({ type: 'spki', format: 'der' }).subarray(-32).toString('base64')}`
   const own = {

@@ -3,14 +3,20 @@
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { asciiToBytes } from '@noble/curves/utils.js'
 import { listed } from '../../dsl/util/near.ts'
-import { isAmong } from '../../dsl/policy/person.ts'
+import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
 import type { Policy, Signer } from '../../dsl/policy/policy.ts'
-import { type SignedDecision, signedText } from '../../dsl/policy/signed-decision.ts'
-import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
+import {
+  decisionStatement,
+  type Signature,
+  type SignedDecision,
+  signedText,
+  type Statement,
+} from '../../dsl/policy/signed.ts'
+import type { UpdateArgument } from '../contract/run-api.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 
 /** An update as it arrived, with the policy and the time to check it against. */
-export interface SentDecision extends Omit<SignedDecision, 'signer' | 'atMs' | 'argument'> {
+export interface SentDecision extends SignedDecision {
   readonly argument: UpdateArgument
   readonly policy: Policy | undefined
   /** The time of the run's clock. */
@@ -27,11 +33,17 @@ const mostAheadMs = 60_000
 
 /** Checks a decision against the signers of the run's policy. Without signers, every decision is valid. */
 export function checkSignature(sent: SentDecision): SignatureCheck {
-  const { signers, unsigned } = sent.policy ?? {}
+  const { signers, unsigned, aliases } = sent.policy ?? {}
   const { signature } = sent.argument
   if (signers === undefined) return { ok: true }
   if (signature !== undefined) {
-    const why = whyNot(sent, signature, signers)
+    const { by } = sent.argument
+    const why =
+      whyNotSigned(
+        { signers, aliases },
+        { what: 'decision', statement: decisionStatement(sent), by },
+        signature,
+      ) ?? whyNotFresh('decision', signature, sent.nowMs)
     return why === undefined ? { ok: true, signer: signature.signer } : { ok: false, why }
   }
   if (unsigned === 'accept') return { ok: true }
@@ -41,29 +53,49 @@ export function checkSignature(sent: SentDecision): SignatureCheck {
   }
 }
 
-function whyNot(
-  sent: SentDecision,
-  signature: DecisionSignature,
-  signers: Readonly<Record<string, Signer>>,
+interface Signed {
+  readonly what: 'decision' | 'start' | 'alert'
+  readonly statement: Statement
+  /** The person for whom the signer speaks. */
+  readonly by: string | undefined
+}
+
+/** Says why a signature does not count. The caller checks its age. */
+export function whyNotSigned(
+  { signers = {}, aliases }: { readonly [Key in 'signers' | 'aliases']?: Policy[Key] | undefined },
+  { what, statement, by }: Signed,
+  signature: Signature,
 ): string | undefined {
-  const { signer: name, atMs } = signature
+  const { signer: name } = signature
   const signer = Object.hasOwn(signers, name) ? signers[name] : undefined
+  const known = listed(Object.keys(signers)) || 'no signers'
   if (signer === undefined)
-    return `The signer "${name}" is not in this run's policy, which has ${listed(Object.keys(signers))}. A run keeps the policy that it started with.`
-  if (!isValid(sent, signature, signer))
-    return `The signature of "${name}" does not match this decision. Check that the policy has the key that \`quorate key\` prints, and decide again.`
-  const { by } = sent.argument
+    return what === 'decision'
+      ? `The signer "${name}" is not in this run's policy, which has ${known}. A run keeps the policy that it started with.`
+      : `The signer "${name}" is not in the policy, which has ${known}.`
+  if (!isSignedWith(signer, statement, signature))
+    return `The signature of "${name}" does not match this ${what}. Check that the policy has the key that \`quorate key\` prints, and try again.`
   if (by === undefined) return 'A signed decision must name the person who decides ({"by": "…"}).'
-  if (signer.people !== undefined && !isAmong(by, signer.people))
+  if (
+    signer.people !== undefined &&
+    !isAmong(canonicalName(by, aliases), signer.people) &&
+    !isAmong(by, signer.people)
+  )
     return `"${name}" may sign for ${listed(signer.people)}, not for ${by}.`
-  if (atMs < sent.nowMs - longestAgeMs || atMs > sent.nowMs + mostAheadMs)
-    return `The decision was signed at ${isoTime(atMs)}, but it is ${isoTime(sent.nowMs)} here. Decide again. If that does not help, check the clocks.`
   return undefined
 }
 
-function isValid(sent: SentDecision, { signer, atMs, value }: DecisionSignature, { key }: Signer): boolean {
-  const { run, decision, update, argument } = sent
-  const text = signedText({ run, decision, update, signer, atMs, argument })
+export function whyNotFresh(what: Signed['what'], { atMs }: Signature, nowMs: number): string | undefined {
+  if (atMs >= nowMs - longestAgeMs && atMs <= nowMs + mostAheadMs) return undefined
+  return `The ${what} was signed at ${isoTime(atMs)}, but it is ${isoTime(nowMs)} here. Try again. If that does not help, check the clocks.`
+}
+
+export function isSignedWith(
+  { key }: Signer,
+  statement: Statement,
+  { value, ...signed }: Signature,
+): boolean {
+  const text = signedText(statement, signed)
   const publicKey = bytesOf(key.slice('ed25519:'.length))
   try {
     // The strict rules of RFC 8032. The lax ones (ZIP 215) accept keys for which anybody can sign.

@@ -2,7 +2,8 @@ import { ApplicationFailure } from '@temporalio/common'
 import { longestAnswer } from '../../dsl/program/answer.ts'
 import { isRecord } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
-import type { DecisionSignature, UpdateArgument } from '../contract/run-api.ts'
+import type { Signature } from '../../dsl/policy/signed.ts'
+import type { UpdateArgument } from '../contract/run-api.ts'
 
 /** The failure of an update that is refused. People read the message. */
 export const rejection = (message: string): ApplicationFailure =>
@@ -76,9 +77,16 @@ const fields: Readonly<Record<keyof UpdateArgument, Check>> = {
     if (isSignature(value)) return
     throw rejection(`"${name}" must be {"signer": "…", "atMs": …, "value": "…"}, as made by \`quorate\`.`)
   },
+  covers: (name, value) => {
+    if (isRecord(value) && JSON.stringify(value).length <= 20_000) return
+    throw rejection(`"${name}" must be the object of that name in the status of the run.`)
+  },
+  emergency: (name, value) => {
+    if (value !== true) throw rejection(`"${name}" must be true, or be left out.`)
+  },
 }
 
-function isSignature(value: unknown): value is DecisionSignature {
+export function isSignature(value: unknown): value is Signature {
   if (!isRecord(value)) return false
   const { signer, atMs, value: signed, ...more } = value
   return (

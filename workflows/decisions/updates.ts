@@ -1,5 +1,5 @@
-import { HandlerUnfinishedPolicy } from '@temporalio/common'
-import { condition, defineUpdate, patched, setHandler } from '@temporalio/workflow'
+import { ApplicationFailure, HandlerUnfinishedPolicy } from '@temporalio/common'
+import { condition, defineSignal, defineUpdate, patched, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
 import type { CheckedValue } from '../../dsl/program/inputs.ts'
@@ -16,6 +16,8 @@ import { checkSignature } from './signature.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed } from './who-may.ts'
+import { whyNotByWorker } from './worker-check.ts'
+import { canonicalName, type Identity } from '../../dsl/policy/person.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -26,11 +28,15 @@ export interface Decidable extends RunSituation {
   readonly policy: Policy | undefined
   /** The person who started the run. */
   readonly requester: string
+  /** The name in the request that the requester has confirmed. */
+  readonly claimedBy: string | undefined
   /** The sha256 of the program in hex, or "" until it is loaded. */
   readonly hash: string
   /** Returns how many more people have to decide. */
   decide(decision: Decision): number
-  pause(by: string, reason: string): void
+  pause(person: Identity, reason: string): void
+  /** Notes who is about to cancel the run. */
+  cancelling(person: Identity): void
   resume(): void
   note(content: NewEntry): void
   readonly journal: Pick<Journal, 'decided' | 'refused'>
@@ -38,10 +44,12 @@ export interface Decidable extends RunSituation {
 
 interface UpdateHandler {
   readonly description: string
-  /** The field that this update takes besides "step", "by" and "comment". */
+  /** The field that this update takes besides "ask", "by" and "comment". */
   readonly field?: string
-  readonly accept: (run: Decidable, author: Author, value: Json | undefined) => UpdateAnswer
+  readonly accept: (run: Decidable, author: Decider, value: Json | undefined) => UpdateAnswer
 }
+
+type Decider = Author & Pick<Decision, 'signer' | 'emergency'>
 
 const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
   approve: answerWith('approve', 'Approve what the run asks for. The run goes on.'),
@@ -54,8 +62,8 @@ const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
   abort: answerWith('abort', 'End the run, and leave everything as it is now.'),
   pause: {
     description: 'Pause the run before its next step. A running step is finished first.',
-    accept: (run, { by, comment }) => {
-      run.pause(by, comment)
+    accept: (run, { by, signer, comment }) => {
+      run.pause({ by, signer }, comment)
       return { message: 'The run stops before its next step. Send "resume" to go on.' }
     },
   },
@@ -75,7 +83,12 @@ const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
 export function openUpdates(run: Decidable): void {
   for (const name of decisionNames) {
     const { description, field } = handlers[name]
-    const fields = ['"step"', '"by"', '"comment"', ...(field === undefined ? [] : [field])].join(', ')
+    const fields = [
+      isAnswer(name) ? '"ask"' : '"step"',
+      '"by"',
+      '"comment"',
+      ...(field === undefined ? [] : [field]),
+    ].join(', ')
     setHandler(
       defineUpdate<UpdateAnswer, [unknown]>(name),
       (raw: unknown, sender?: unknown) =>
@@ -90,12 +103,38 @@ export function openUpdates(run: Decidable): void {
       },
     )
   }
+  setHandler(defineSignal<[unknown]>('cancelling'), (raw) => noteCanceller(run, raw), {
+    description: 'For clients: names the person who cancels the run next. It cancels nothing.',
+  })
+}
+
+/** Temporal's request to cancel has no room for a signature. A signal cannot be refused, so an invalid one is ignored. */
+function noteCanceller(run: Decidable, raw: unknown): void {
+  try {
+    const argument = argumentOf(raw)
+    const { identity, policy } = run
+    const checked = checkSignature({
+      run: identity,
+      decision: 'cancel',
+      update: '',
+      argument,
+      policy,
+      nowMs: Date.now(),
+    })
+    const by = canonicalName(authorOf(argument).by, policy?.aliases)
+    run.cancelling({ by, signer: checked.ok ? checked.signer : undefined })
+  } catch (error) {
+    if (!(error instanceof ApplicationFailure)) throw error
+  }
 }
 
 const unknownSender = new Sender('', undefined)
 
 /** Decisions wait for the policy. In runs that are older than this rule, they do not. */
-function onceLoaded<Answer>(run: Decidable, decide: () => Answer): Answer | Promise<Answer> {
+function onceLoaded<Answer>(
+  run: Decidable,
+  decide: () => Answer | Promise<Answer>,
+): Answer | Promise<Answer> {
   if (run.isLoaded || !patched('decisions-wait-for-the-policy')) return decide()
   return condition(() => run.isLoaded).then(decide)
 }
@@ -113,29 +152,61 @@ function validate(run: Decidable, raw: unknown): void {
   )
 }
 
-function handle(name: UpdateName, run: Decidable, argument: UpdateArgument, sender: Sender): UpdateAnswer {
-  const { policy, identity } = run
+function handle(
+  name: UpdateName,
+  run: Decidable,
+  sent: UpdateArgument,
+  sender: Sender,
+): UpdateAnswer | Promise<UpdateAnswer> {
+  const { policy, identity, waiting } = run
   const { update } = sender
   // Temporal refuses a repeated update id only within one execution.
   const before = policy?.signers && update !== '' ? run.journal.decided(update) : undefined
   if (before !== undefined) return answerAgain(before)
-  const author = authorOf(argument)
-  const sent = { run: identity, decision: name, update, argument, policy, nowMs: Date.now() }
-  const signature = checkSignature(sent)
-  const signer = signature.ok && signature.signer !== undefined ? { signer: signature.signer } : {}
-  const entry = { ...entryOf(name, argument, author, run.waiting, sender), ...signer }
+  const signature = checkSignature({
+    run: identity,
+    decision: name,
+    update,
+    argument: sent,
+    policy,
+    nowMs: Date.now(),
+  })
+  const argument = sent.by === undefined ? sent : { ...sent, by: canonicalName(sent.by, policy?.aliases) }
+  const vouched = {
+    ...(signature.ok && signature.signer !== undefined && { signer: signature.signer }),
+    ...(sent.emergency && { emergency: sent.emergency }),
+  }
+  const author = { ...authorOf(argument), ...vouched }
+  const entry = { ...entryOf(name, argument, author, waiting, sender), ...vouched }
   const checked = checkedValueOf(name, run, argument)
   const wrongValue = checked?.ok === false ? checked.message : undefined
-  const why = signature.ok ? (whyRefused(name, run, argument) ?? wrongValue) : signature.why
-  if (why !== undefined) {
-    run.note({ ...entry, outcome: 'refused', why })
-    throw rejection(why)
+  const conclude = (why: string | undefined): UpdateAnswer => {
+    if (why !== undefined) {
+      run.note({ ...entry, outcome: 'refused', why })
+      throw rejection(why)
+    }
+    const value = checked?.ok ? checked.value : undefined
+    const recorded = valueFor(waiting, value)
+    const answer = handlers[name].accept(run, author, value)
+    run.note({ ...entry, ...(recorded !== undefined && { value: recorded }), outcome: 'accepted' })
+    return answer
   }
-  const value = checked?.ok ? checked.value : undefined
-  const recorded = valueFor(run.waiting, value)
-  const answer = handlers[name].accept(run, author, value)
-  run.note({ ...entry, ...(recorded !== undefined && { value: recorded }), outcome: 'accepted' })
-  return answer
+  const why = signature.ok ? (whyRefused(name, run, argument, author) ?? wrongValue) : signature.why
+  if (why !== undefined || policy === undefined || !patched('workers-check-decisions')) return conclude(why)
+  const question = isAnswer(name) ? waiting : undefined
+  const check = {
+    run: identity,
+    decision: name,
+    update,
+    argument: sent,
+    policy,
+    ...(question && { step: question.failure.step }),
+  }
+  // The run may go on while the worker checks the decision.
+  const bound = { ...argument, ...(question?.ask !== undefined && { ask: question.ask }) }
+  return whyNotByWorker(check, question?.approval).then((refusal) =>
+    conclude(refusal ?? whyRefused(name, run, bound, author)),
+  )
 }
 
 function checkedValueOf(
@@ -193,43 +264,66 @@ function entryOf(
   }
 }
 
-function whyRefused(name: UpdateName, run: Decidable, argument: UpdateArgument): string | undefined {
+function whyRefused(
+  name: UpdateName,
+  run: Decidable,
+  argument: UpdateArgument,
+  author: Decider,
+): string | undefined {
   const { hash } = argument
   if (hash !== undefined && !run.hash.startsWith(hash))
     return `This decision is for the program ${hash.slice(0, 12)}, but the run has ${run.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
   const otherQuestion = run.waiting && isAnswer(name) ? whyOther(run.waiting, argument) : undefined
   return (
-    otherQuestion ?? notOffered(name, run) ?? whyUnbound(name, run, argument) ?? whyNotBy(name, run, argument)
+    otherQuestion ??
+    notOffered(name, run) ??
+    whyUnbound(name, run, argument) ??
+    whyNotBy(name, run, argument, author)
   )
 }
 
-/** A signed decision has to name its question and program, so that it cannot count for another one. */
+/** A decision has to name its question if the policy says so, and its program too if it is signed. */
 function whyUnbound(
   name: UpdateName,
-  { policy }: Decidable,
-  { signature, ask, hash }: UpdateArgument,
+  { policy, waiting }: Decidable,
+  { signature, ask, hash, door }: UpdateArgument,
 ): string | undefined {
+  if (policy?.requireAsk && isAnswer(name) && ask === undefined && waiting) {
+    const how = fieldHint(door, { cli: '--ask N', chat: 'ask=N', other: '"ask": N' })
+    return `The policy accepts only answers that name their question. Read the question (\`quorate show\`), then ${how} with its number.`
+  }
   if (policy?.signers === undefined || signature === undefined || !isAnswer(name)) return undefined
   if (ask !== undefined && hash !== undefined) return undefined
   return `A signed "${name}" needs the fields "ask" and "hash". Their values are in the status of the run.`
 }
 
-function whyNotBy(name: UpdateName, run: Decidable, { by, typed, door }: UpdateArgument): string | undefined {
-  const { policy, requester, waiting } = run
+function whyNotBy(
+  name: UpdateName,
+  run: Decidable,
+  { by, typed, door }: UpdateArgument,
+  author: Decider,
+): string | undefined {
+  const { policy, requester, claimedBy, waiting } = run
   const approval = waiting?.approval
-  const refused = whyNotAllowed({ decision: name, by, policy, requester, ...(approval ? { approval } : {}) })
+  const emergency = author.emergency && { signer: author.signer }
+  const refused = whyNotAllowed({ decision: name, by, policy, requester, claimedBy, approval, emergency })
+  if (refused === undefined && emergency && author.comment.trim() === '')
+    return 'Emergency access needs a reason. Give it as the comment.'
   if (refused !== undefined || name !== 'confirm' || approval?.typed === undefined) return refused
   if (typed?.trim() === approval.typed) return undefined
   const instead = typed === undefined ? '' : ` You typed ${JSON.stringify(typed)}.`
   const text = JSON.stringify(approval.typed)
-  const how =
-    door === 'cli'
-      ? `add --type ${text}`
-      : door?.startsWith('chat:')
-        ? `add type=${text}`
-        : `send {"typed": ${text}}`
+  const how = fieldHint(door, { cli: `--type ${text}`, chat: `type=${text}`, other: `"typed": ${text}` })
   return `To confirm this, ${how}.${instead}`
 }
+
+/** Tells the user of a client how to send a field. */
+const fieldHint = (door: string | undefined, field: Record<'cli' | 'chat' | 'other', string>): string =>
+  door === 'cli'
+    ? `add ${field.cli}`
+    : door?.startsWith('chat:')
+      ? `add ${field.chat}`
+      : `send {${field.other}}`
 
 function whyOther({ failure, ask }: Waiting, argument: UpdateArgument): string | undefined {
   if (argument.step !== undefined && argument.step !== failure.step)
@@ -242,10 +336,10 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
   return {
     description,
     ...(field !== undefined && { field }),
-    accept: (run, { by, comment }, value) => {
+    accept: (run, { comment, door: _door, ...person }, value) => {
       const { waiting } = run
       if (!waiting) return { message: `Accepted: ${kind}.` }
-      const missing = run.decide({ kind, by, reason: comment, ...(value !== undefined && { value }) })
+      const missing = run.decide({ kind, ...person, reason: comment, ...(value !== undefined && { value }) })
       const { failure, ask } = waiting
       const given = valueFor(waiting, value)
       return {

@@ -1,9 +1,11 @@
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
-import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
+import { type Identity, isAmong, isSamePerson, isUnnamed } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
+import { harmText } from '../../dsl/program/harm.ts'
+import { own } from '../../dsl/util/json.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { isoTime } from '../../dsl/util/text.ts'
@@ -16,19 +18,59 @@ export interface DecisionRequest {
   readonly policy: Policy | undefined
   /** The person who started the run. */
   readonly requester: string
+  /** The name in the request that the requester has confirmed. */
+  readonly claimedBy?: string | undefined
   /** The approval that the run asks for. */
-  readonly approval?: Approval
+  readonly approval?: ApprovalTerms | undefined
+  /** Set for an emergency approval: the signer of the decision. */
+  readonly emergency?: { readonly signer: string | undefined } | undefined
 }
+
+type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
+
+type Parties = Pick<DecisionRequest, 'policy' | 'requester' | 'claimedBy'>
 
 /** Says why this person may not take this decision. Returns nothing if they may. */
 export function whyNotAllowed(request: DecisionRequest): string | undefined {
+  if (request.emergency) return whyNoEmergency(request)
   return whyNotByRole(request) ?? (request.decision === 'approve' ? whyNotAgain(request) : undefined)
 }
 
-function whyNotByRole({ decision, by, policy, approval }: DecisionRequest): string | undefined {
+function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionRequest): string | undefined {
+  if (decision !== 'approve') return 'Emergency access is only for "approve".'
+  if (policy?.emergency === undefined) return 'The policy names no role under "emergency".'
+  if (!isAmong(by, peopleOf(policy.emergency, policy)))
+    return `Emergency access is for the role ${rolesText(policy.emergency, policy)}, and ${by} does not have it.`
+  const { people = [] } = own(policy.signers ?? {}, emergency?.signer ?? '') ?? {}
+  if (people.length > 0 && people.every((one) => isSamePerson(one, by))) return undefined
+  return 'Emergency access needs a personal key: a signer whose "people" has only this person.'
+}
+
+/** Says why the approval that the requester gave with an input does not count. */
+export function whyNotInAdvance(
+  { policy, by, signer, claimedBy }: Identity & Partial<Pick<DecisionRequest, 'policy' | 'claimedBy'>>,
+  approval: ApprovalTerms,
+): string | undefined {
+  if (policy?.unsigned === 'refuse' && signer === undefined)
+    return 'The policy accepts only signed approvals, and the start of this run was not signed.'
+  if ((approval.people ?? 1) > 1) return `${approval.people} different people have to approve.`
+  return whyNotAllowed({ decision: 'approve', by, policy, requester: by, claimedBy, approval })
+}
+
+/** A person needs one role of each list. The permission to confirm a request is that to start its run. */
+function rolesNeeded(
+  decision: UpdateName,
+  policy: Policy | undefined,
+  approval: ApprovalTerms | undefined,
+): readonly (readonly string[])[] {
+  if (approval?.request) return []
+  const ofRules = decision === 'approve' ? (approval?.required ?? []).map(({ roles }) => roles) : []
   const ofStep = answersApproval(decision) ? approval?.by : undefined
-  for (const roles of [rolesFor(decision, policy), ofStep]) {
-    if (roles === undefined) continue
+  return [rolesFor(decision, policy), ofStep, ...ofRules].filter((roles) => roles !== undefined)
+}
+
+function whyNotByRole({ decision, by, policy, approval }: DecisionRequest): string | undefined {
+  for (const roles of rolesNeeded(decision, policy, approval)) {
     const people = peopleOf(roles, policy)
     const whose = `"${decision}" is for the role ${rolesText(roles, policy)}`
     if (by === undefined) return `Say who you are ({"by": "…"}): ${whose}.`
@@ -42,12 +84,13 @@ const rolesFor = (decision: UpdateName, policy: Policy | undefined): readonly st
   policy?.decisions[decision] ?? (decision === 'answer' ? policy?.decisions.approve : undefined)
 
 /** Some approvals need several people, or one who did not start the run. */
-function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): string | undefined {
+function whyNotAgain(request: DecisionRequest): string | undefined {
+  const { by, approval, policy } = request
   if (!approval) return undefined
   const another = needsAnother(approval, policy)
   if (approval.people === undefined && !another) return undefined
   if (by === undefined) return 'Say who you are ({"by": "…"}): this approval depends on it.'
-  if (another && isSamePerson(by, requester))
+  if (another && requestersOf(request).some((one) => isSamePerson(by, one)))
     return `${by} started this run, so another person has to approve it.`
   const already = approval.given?.find((given) => isSamePerson(given.by, by))
   if (!already) return undefined
@@ -55,8 +98,11 @@ function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): stri
   return `${already.by} has approved this already; it takes ${missing} more, from ${missing === 1 ? 'another person' : 'other people'}.`
 }
 
+const requestersOf = ({ requester, claimedBy = '' }: Parties): readonly string[] =>
+  isUnnamed(claimedBy) ? [requester] : [requester, claimedBy]
+
 /** True if the person who started the run may not approve. With a policy, that holds for every override of a guard. */
-const needsAnother = (approval: Approval, policy: Policy | undefined): boolean =>
+const needsAnother = (approval: ApprovalTerms, policy: Policy | undefined): boolean =>
   approval.notRequester === true ||
   (approval.overrides !== undefined && policy !== undefined) ||
   (policy?.requesterApproves === false && consentTo(approval) === 'approve')
@@ -75,16 +121,15 @@ const answersApproval = (decision: UpdateName): boolean =>
 /** The people who may take each offered decision. Decisions that everybody may take are left out. */
 export function decidersOf(
   { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
-  { policy, requester }: Pick<DecisionRequest, 'policy' | 'requester'>,
+  parties: Parties,
 ): NonNullable<Waiting['deciders']> {
+  const { policy } = parties
   const of = (kind: DecisionKind): Deciders => ({
-    among: [rolesFor(kind, policy), answersApproval(kind) ? approval?.by : undefined].flatMap((roles) =>
-      roles === undefined ? [] : [peopleOf(roles, policy)],
-    ),
+    among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
     except:
       kind === 'approve' && approval
         ? [
-            ...(needsAnother(approval, policy) ? [requester] : []),
+            ...(needsAnother(approval, policy) ? requestersOf(parties) : []),
             ...(approval.given ?? []).map(({ by }) => by),
           ]
         : [],
@@ -96,12 +141,12 @@ export function decidersOf(
 /** Says who may take the offered decisions, and on what terms. One sentence each. */
 export function termsOf(
   { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
-  { policy, requester }: Pick<DecisionRequest, 'policy' | 'requester'>,
+  { policy, requester }: Parties,
 ): readonly string[] {
   return [
     ...(approval ? approvalTerms(approval, policy, requester) : []),
     ...offers.flatMap((kind) => {
-      const roles = rolesFor(kind, policy)
+      const roles = approval?.request ? undefined : rolesFor(kind, policy)
       return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} may ${verbs[kind]}.`]
     }),
     ...(policy?.unsigned === 'refuse'
@@ -111,10 +156,15 @@ export function termsOf(
 }
 
 function approvalTerms(approval: Approval, policy: Policy | undefined, requester: string): readonly string[] {
-  const { by, people = 1, given = [], typed, expiresMs, answer } = approval
+  const { by, people = 1, given = [], typed, expiresMs, answer, harm, required = [] } = approval
   const soFar = given.length === 0 ? '' : `; so far: ${listed(given.map((one) => one.by))}`
   return [
     ...(answer === undefined ? [] : [answerRule(answer)]),
+    ...(harm && policy ? [`This approval covers ${harmText(harm)}.`] : []),
+    ...required.map(
+      ({ name, roles }) =>
+        `The rule "${name}" requires it${roles ? `, from the role ${rolesText(roles, policy)}` : ''}.`,
+    ),
     ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} may answer.`]),
     ...(people > 1 ? [`${people} different people have to approve${soFar}.`] : []),
     ...(needsAnother(approval, policy) && !isAnAlert(requester)
@@ -123,7 +173,9 @@ function approvalTerms(approval: Approval, policy: Policy | undefined, requester
     ...(typed === undefined ? [] : [`To confirm it, type "${typed}".`]),
     ...(expiresMs === undefined
       ? []
-      : [`The step fails if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`]),
+      : [
+          `The ${approval.request ? 'request expires' : 'step fails'} if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`,
+        ]),
   ]
 }
 

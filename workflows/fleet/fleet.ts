@@ -14,7 +14,8 @@ import {
 } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FleetLoaded, FleetLoadRequest, FleetOutput, RunMemo, RunResult } from '../contract/run-api.ts'
-import { withEndAnnounced } from '../run/announce.ts'
+import { announceWaits, withEndAnnounced } from '../run/announce.ts'
+import { untilConfirmed } from '../run/request.ts'
 import { failure } from '../run/end-failure.ts'
 import { takeOptions } from '../run/run-options.ts'
 import { type PhaseOfRun, phaseOfRun } from '../run/fleet-phase.ts'
@@ -63,16 +64,18 @@ interface Cluster {
 
 async function run(session: RunSession, input: Json | undefined): Promise<RunResult> {
   const { inputs } = takeOptions(input)
-  const { by, reason } = memoOf()
+  const { by, reason, proof } = memoOf()
   const { id, key } = session.identity
-  const fleet = await load({
+  const asked = await load({
     input: inputs,
     run: { id, key },
     ...(by !== undefined && { by }),
     ...(reason !== undefined && { reason }),
+    ...(proof && { proof }),
   })
-  session.loaded(fleet.loaded, undefined)
-  keepEvidence(session, fleet.loaded)
+  session.loaded(asked.loaded, undefined)
+  keepEvidence(session, asked.loaded)
+  const fleet = asked.loaded.isRequest ? await confirmed(session, asked) : asked
   const all: readonly Cluster[] = fleet.clusters.map((cluster) => {
     return { cluster, run: `${id}-${cluster}`, state: 'pending', note: '' }
   })
@@ -83,6 +86,13 @@ async function run(session: RunSession, input: Json | undefined): Promise<RunRes
   await runAll(session, fleet, all)
   await condition(() => allHandlersFinished() && session.written)
   return ending(session, fleet, all)
+}
+
+async function confirmed(session: RunSession, request: FleetLoaded): Promise<FleetLoaded> {
+  if (session.announces) void announceWaits(session, session.announces)
+  const loaded = await untilConfirmed(session, request.loaded)
+  session.loaded(loaded, undefined)
+  return { ...request, loaded }
 }
 
 async function runAll(session: RunSession, fleet: FleetLoaded, all: readonly Cluster[]): Promise<void> {

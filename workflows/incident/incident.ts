@@ -263,10 +263,23 @@ export class Incident {
         entry.kind === 'decision' && entry.decision === 'approve' && entry.outcome === 'accepted',
     )
     if (first === undefined || given === undefined) return {}
-    const { by, comment, door, identity, signer } = given
-    const author = { by, comment, door, ...(identity && { identity }), ...(signer && { signer }) }
+    const { by, comment, door, identity, signer, emergency } = given
+    const author = {
+      by,
+      comment,
+      door,
+      ...(identity && { identity }),
+      ...(signer && { signer }),
+      ...(emergency && { emergency }),
+    }
     return {
-      consent: { incident: this.#session.identity.id, step: first.step, message: first.message, author },
+      consent: {
+        incident: this.#session.identity.id,
+        step: first.step,
+        message: first.message,
+        ...(first.harm && { harm: first.harm }),
+        author,
+      },
     }
   }
 

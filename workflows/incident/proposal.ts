@@ -31,21 +31,25 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
   const others = plan.approvals.filter((one) => one !== first)
   return {
     summary: `${titleOf(findings)}: run ${plan.runbook}?`,
-    approval: approvalOf([
-      ...whatIsWrong(findings),
-      '',
-      { heading: `Plan: ${plan.title}` },
-      planCommand(plan.runbook, plan.given),
-      ...planSummary({ ...plan, approvals: others }).map((line) => `• ${line}`),
-      ...(first
-        ? ['', { heading: 'The run asks this. Your yes answers it too, if you may:' }, ...linesOf(first)]
-        : []),
-      '',
-      ...(off.length > 0
-        ? [{ heading: `With your yes you confirm that etcd is off on ${off.join(', ')}, and stays off.` }]
-        : []),
-      `Approve to start this plan. It starts only if ${findings.cluster} is still as it is now.`,
-    ]),
+    approval: {
+      starts: { runbook: plan.runbook, inputs: plan.given },
+      ...(first?.harm && { harm: first.harm }),
+      ...approvalOf([
+        ...whatIsWrong(findings),
+        '',
+        { heading: `Plan: ${plan.title}` },
+        planCommand(plan.runbook, plan.given),
+        ...planSummary({ ...plan, approvals: others }).map((line) => `• ${line}`),
+        ...(first
+          ? ['', { heading: 'The run asks this. Your yes answers it too, if you may:' }, ...linesOf(first)]
+          : []),
+        '',
+        ...(off.length > 0
+          ? [{ heading: `With your yes you confirm that etcd is off on ${off.join(', ')}, and stays off.` }]
+          : []),
+        `Approve to start this plan. It starts only if ${findings.cluster} is still as it is now.`,
+      ]),
+    },
   }
 }
 

@@ -105,7 +105,10 @@ export function together(given: readonly Decision[]): Decision {
 export function withheldWhileAsked(approval: Approval): Readonly<Partial<Record<DecisionKind, string>>> {
   const consent = consentTo(approval)
   const nothing = `nothing has failed; ${consent} or reject it`
-  return { retry: nothing, skip: nothing, ...otherConsents[consent] }
+  const others = approval.request
+    ? { approve: 'this is a request to start; confirm it instead' }
+    : otherConsents[consent]
+  return { retry: nothing, skip: nothing, ...others }
 }
 
 const needsValue = 'this asks for a value; answer it instead'

@@ -9,7 +9,9 @@ export function escaped(text: string, longest = shortText): string {
 
 /** The Temporal UI turns `--` into a dash, except in code. */
 export const withFlagsAsCode = (markdown: string): string =>
-  markdown.replace(/(?<=\s)--[a-z][a-z-]*(?=[\s=.,)]|$)/g, '`$&`')
+  markdown.replace(/\\.|`[^`\n]*`|(?<=\s)(--[a-z][a-z-]*)(?=[\s=.,)]|$)/g, (text, flag?: string) =>
+    flag ? `\`${flag}\`` : text,
+  )
 
 /** A text as code, on one line. The Temporal UI changes no quotation mark in it. */
 export function codeSpan(text: string, longest = shortText): string {

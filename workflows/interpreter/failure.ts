@@ -1,4 +1,5 @@
 import type { Failure, FailureKind } from '../contract/ports.ts'
+import type { Harm } from '../../dsl/program/harm.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** A step failed. Thrown by `Ports.call`, and by everything that evaluates a part of a step. */
@@ -7,11 +8,14 @@ export class StepFailure extends Error {
   readonly kind: FailureKind
   /** The engine's guard that refused the step. */
   readonly guard: string | undefined
+  /** The harm for which the step lacks an approval. */
+  readonly needs: Harm | undefined
 
-  constructor(kind: FailureKind, message: string, guard?: string) {
+  constructor(kind: FailureKind, message: string, guard?: string, needs?: Harm) {
     super(message)
     this.kind = kind
     this.guard = guard
+    this.needs = needs
   }
 }
 

@@ -10,7 +10,16 @@ import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
 import { isWithin, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
-import { askPeople, type Direction, type Fork, hasBody, passOver, type Run, skippedBy } from './run.ts'
+import {
+  askPeople,
+  type Direction,
+  type Fork,
+  hasBody,
+  passOver,
+  type Run,
+  type SharedQuestion,
+  skippedBy,
+} from './run.ts'
 import { fewNames } from './loop-limits.ts'
 import { EndOfRun, type Tally } from './run-end.ts'
 import { renderText } from './summary.ts'
@@ -146,7 +155,13 @@ export class Forward implements Direction {
    * People may answer with `rollback` or `abort` too. The step fails then, and the answer decides what follows that
    * failure.
    */
-  async ask(step: Step, context: StepContext, summary: string, approval: Approval): Promise<Decision> {
+  async ask(
+    step: Step,
+    context: StepContext,
+    summary: string,
+    approval: Approval,
+    shared?: SharedQuestion,
+  ): Promise<Decision> {
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     const failed = { step, context, failure }
     const ask = () => {
@@ -155,11 +170,18 @@ export class Forward implements Direction {
       return askPeople(this.#run, waiting, this.phase)
     }
     const endsRun = ({ kind }: Decision) => kind === 'rollback' || kind === 'abort'
-    const decision = await this.#whileOthersWait(failed, ask, endsRun)
+    const askOnce = async (question: SharedQuestion): Promise<Decision> => {
+      if (question.isAnswered()) return { kind: 'approve', by: '', reason: '' }
+      const decision = await ask()
+      if (decision.kind === 'approve') question.approved()
+      return decision
+    }
+    const decision = await this.#whileOthersWait(failed, shared ? () => askOnce(shared) : ask, endsRun)
     if (decision.kind === consentTo(approval)) return decision
     // After a no to an override the step fails with the refusal of the guard, as it would without the question.
     this.#saidNo =
-      decision.kind === 'reject' && isQuestion(step) && this.#run.program.rejectionsStand === true
+      decision.kind === 'reject' &&
+      (shared !== undefined || (isQuestion(step) && this.#run.program.rejectionsStand === true))
     if (decision.kind === 'reject') throw rejected(approval, decision)
     this.#decided = decision
     throw new StepFailure(failure.kind, failure.message)

@@ -1,3 +1,4 @@
+import { covers, type Harm } from '../../dsl/program/harm.ts'
 import { isWithin } from './step-context.ts'
 import type {
   Decision,
@@ -27,6 +28,7 @@ export class Memory {
   #rollback: Omit<RollbackState, 'undone'> | undefined
   #asks: number
   #overrides: readonly OverrideUsed[]
+  #approved: readonly Harm[]
   preflight: RunState['preflight']
 
   constructor(state: RunState) {
@@ -38,6 +40,7 @@ export class Memory {
     this.#begun = new Set(state.begun ?? [])
     this.#asks = state.asks ?? 0
     this.#overrides = state.overrides ?? []
+    this.#approved = state.approved ?? []
     this.preflight = state.preflight
     this.#index()
   }
@@ -51,6 +54,7 @@ export class Memory {
       ...(this.#begun.size === 0 ? {} : { begun: [...this.#begun] }),
       ...(this.#asks === 0 ? {} : { asks: this.#asks }),
       ...(this.#overrides.length === 0 ? {} : { overrides: this.#overrides }),
+      ...(this.#approved.length === 0 ? {} : { approved: this.#approved }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
     }
     if (!this.#rollback) return forward
@@ -191,6 +195,15 @@ export class Memory {
 
   keepOverride(used: OverrideUsed): void {
     this.#overrides = [...this.#overrides, used]
+  }
+
+  /** The harms that people have approved, without those that a later approval covers. */
+  get approved(): readonly Harm[] {
+    return this.#approved
+  }
+
+  keepApproved(harm: Harm): void {
+    this.#approved = [...this.#approved.filter((before) => !covers(harm, before)), { ...harm }]
   }
 
   get rollback(): Omit<RollbackState, 'undone'> | undefined {

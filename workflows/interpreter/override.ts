@@ -2,6 +2,7 @@ import { overrideRisk } from '../../dsl/policy/guards.ts'
 import type { Json, Step } from '../../dsl/program/program.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
+import { askForHarm, withApprovals } from './harm-approval.ts'
 import type { StepContext } from './step-context.ts'
 import type { ActionCall, Approval, Override, OverrideRequest, OverrideUsed } from '../contract/ports.ts'
 import type { Direction, Run } from './run.ts'
@@ -16,7 +17,7 @@ interface Call {
 /**
  * Performs an action. If a guard refuses it that this run may override, people are asked to approve that, and the call
  * is repeated. The approval is for this one call: the next call and every retry are guarded again. A rollback
- * overrides no guard.
+ * overrides no guard. If the executor misses an approval of the action's harm, people are asked for that one.
  */
 export async function callWithOverrides(
   run: Run,
@@ -26,10 +27,20 @@ export async function callWithOverrides(
 ): Promise<Json> {
   const overrides: Override[] = []
   for (;;) {
+    const sent = withApprovals(
+      run,
+      direction,
+      overrides.length === 0 ? call : { ...call, overrides: [...overrides] },
+    )
     try {
-      return await run.ports.call(overrides.length === 0 ? call : { ...call, overrides: [...overrides] })
+      return await run.ports.call(sent)
     } catch (error) {
-      if (!(error instanceof StepFailure) || direction.undo) throw error
+      if (!(error instanceof StepFailure)) throw error
+      if (error.needs && !direction.undo && !direction.ignoresCancel) {
+        await askForHarm(run, direction, { ...at, call }, error.needs, sent.approvals?.given ?? [])
+        continue
+      }
+      if (direction.undo) throw error
       const { guard } = error
       if (guard === undefined || !mayOverride(run.override, guard, overrides)) throw error
       overrides.push(await approvedOverride(run, direction, { ...at, call }, guard, error.message))

@@ -16,7 +16,8 @@ import { isEffect } from './effect.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
 import { callWithOverrides } from './override.ts'
 import type { StepContext } from './step-context.ts'
-import type { ActionCall, GateCall } from '../contract/ports.ts'
+import { getApproval } from './harm-approval.ts'
+import type { ActionCall, Approval, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
 import { problemsText, renderText } from './summary.ts'
 import { performWait } from './wait.ts'
@@ -65,7 +66,12 @@ export class Performer {
     const approval = orStepFailure(() => approvalOf(step, context.scope.values(), ports.now()))
     // People may start the manual work as soon as they read the question.
     if (step.kind === 'manual') memory.keepTried(context.path, 'unknown')
-    const { by, reason, value } = await this.#direction.ask(step, context, summary, approval)
+    const ask = (asked: Approval) => this.#direction.ask(step, context, summary, asked)
+    // Older runs depend on the number of promises between two steps.
+    const hasData = step.kind === 'approve' && (step.covers ?? step.inAdvance)
+    const { by, reason, value } = await (hasData
+      ? getApproval(this.#run, step, context, approval, ask)
+      : ask(approval))
     return {
       ...(value !== undefined && { answer: value }),
       by,

@@ -4,6 +4,7 @@ import type { Waiting } from '../contract/ports.ts'
 
 export function waitedFor({ approval }: Waiting): string {
   if (approval === undefined) return 'a decision'
+  if (approval.request) return 'a confirmation'
   return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
 }
 

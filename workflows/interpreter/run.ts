@@ -71,9 +71,21 @@ export interface Direction {
   /** Decides how the run continues after a failure. Throws if the run ends or leaves the steps around this one. */
   handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'>
   /** Asks people for an approval. Throws `StepFailure` if they reject it or if it expires. */
-  ask(step: Step, context: StepContext, summary: string, approval: Approval): Promise<Decision>
+  ask(
+    step: Step,
+    context: StepContext,
+    summary: string,
+    approval: Approval,
+    shared?: SharedQuestion,
+  ): Promise<Decision>
   /** The direction for the `always` steps of a step. With `ending`, the run ends after them. */
   always(ending: boolean): Direction
+}
+
+/** A question that several branches may have at once. Both functions are called while the other branches wait. */
+export interface SharedQuestion {
+  isAnswered(): boolean
+  approved(): void
 }
 
 /** Asks people until they decide on something that is offered. The run shows the question meanwhile. */

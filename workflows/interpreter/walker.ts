@@ -13,6 +13,7 @@ import {
   StepFailure,
 } from './failure.ts'
 import { isNotConfigured } from './effect.ts'
+import { needsPolicy } from './harm-approval.ts'
 import { whyTooLong } from './loop-limits.ts'
 import { noticeOf, toldResult } from './notice.ts'
 import { overrideNote } from './override.ts'
@@ -190,7 +191,7 @@ export class Walker {
     let startedMs = ports.now()
     const summary = summaryOf(step, program.actions, context.scope.values())
     try {
-      if (!isNeeded(step, context))
+      if (!isNeeded(step, context) && !needsPolicy(this.#run, step, context))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
       if (!hasBody(step)) await this.#direction.beforeStep(step, context)
       const preflight = this.#direction.preflight?.(step)

@@ -1,3 +1,4 @@
+import type { Approval } from '../contract/ports.ts'
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
@@ -21,6 +22,8 @@ export interface PlanStart {
   readonly locked?: string
   /** Loops are limited, and a plan that is full leaves out their further items. Missing in older plans. */
   readonly longLoops?: true | undefined
+  /** Set under a policy: whether it accepts the requester's approval in advance. */
+  readonly acceptsInAdvance?: (approval: Pick<Approval, 'by' | 'people' | 'notRequester' | 'harm'>) => boolean
   /** Set if only the changes are wanted. The planner then goes on after a step that would fail. */
   readonly preflight?: { readonly ended: EndedSteps; readonly needsOutputOf: (step: Step) => boolean }
 }

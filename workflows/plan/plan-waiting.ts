@@ -1,27 +1,68 @@
 import { answerRule } from '../../dsl/program/answer.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
-import type { AskStep, QuestionStep, TimeTemplates, WaitStep } from '../../dsl/program/program.ts'
+import { type Harm, harmIn, isAtLeast } from '../../dsl/program/harm.ts'
+import type {
+  ApproveStep,
+  AskStep,
+  Expression,
+  QuestionStep,
+  TimeTemplates,
+  WaitStep,
+} from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { isoTime, messageOf } from '../../dsl/util/text.ts'
 import { answerSpecOf } from '../interpreter/approval.ts'
 import { renderText } from '../interpreter/summary.ts'
 import { reachable } from '../interpreter/wait.ts'
-import { certaintyOf, knownValues, predictAll, type Prediction, predictTemplate } from './plan-knowledge.ts'
+import {
+  certaintyOf,
+  knownValues,
+  predictAll,
+  predictEach,
+  type Prediction,
+  predictTemplate,
+} from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
 
 /** Plans the steps that wait for a person or for a time. */
+
+/** The condition on which a run asks. An approval in advance is part of it only if it will count. */
+export function conditionToAsk(
+  lines: PlanLines,
+  step: ApproveStep,
+  here: PlanContext,
+): Expression | undefined {
+  const { acceptsInAdvance } = lines.start
+  if (step.inAdvance === undefined || acceptsInAdvance === undefined) return step.if
+  const harm = predictHarm(lines, step, here)
+  // The bounds of the two approvals are often known only in the run.
+  const isCovered =
+    step.covers &&
+    lines.notes.approvals.some(
+      (before) => before.harm && isAtLeast(before.harm.kind, harm?.kind ?? 'data-loss'),
+    )
+  return isCovered || acceptsInAdvance({ ...step, ...(harm && { harm }) }) ? step.if : step.inAdvance.if
+}
+
+/** The harm that an approval covers. Bounds that only the run knows are left out. */
+function predictHarm(lines: PlanLines, { covers }: ApproveStep, here: PlanContext): Harm | undefined {
+  if (covers?.kind !== 'map') return undefined
+  return harmIn({ ...predictEach(covers.entries, here).known, cluster: lines.start.locked ?? '' })
+}
 
 export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanContext): void {
   const allows = step.kind === 'ask' ? allowedBy(step, here) : undefined
   if (allows?.kind === 'wrong') return lines.addFailing(step, here, allows)
   const asks = renderText(step.message, knownValues(here))
   const people = step.kind === 'approve' ? step.people : undefined
+  const harm = step.kind === 'approve' ? predictHarm(lines, step, here) : undefined
   lines.notes.approvals.push({
     step: here.path,
     summary: lines.summary(step, here),
     message: asks,
     ...(step.by !== undefined && { by: step.by }),
     ...(people !== undefined && { people }),
+    ...(harm && { harm }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
   })
   lines.setUnknown(step, here, 'somebody has to answer first')

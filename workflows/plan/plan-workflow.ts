@@ -11,6 +11,8 @@ import { identityOfLock } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { withRequirements } from '../decisions/requirements.ts'
+import { whyNotInAdvance } from '../decisions/who-may.ts'
 import { escaped } from '../interpreter/escaped.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import type { LockHolder } from '../contract/lock.ts'
@@ -79,12 +81,13 @@ async function planned(
 ): Promise<{ readonly plan: Plan; readonly loaded: LoadedRun }> {
   const { runbook, inputs: given = {} } = checked(takeOptions(request).inputs)
   const { workflowId: id, firstExecutionRunId: key } = workflowInfo()
-  const { by } = memoOf()
+  const { by, proof } = memoOf()
   const loaded = await activities['quorate.load']({
     runbook,
     inputs: given,
     run: { id, key },
     ...(by !== undefined && { by }),
+    ...(proof && { proof }),
   })
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
@@ -97,7 +100,11 @@ async function planned(
     marking && readMarks(marking),
   ])
   const holder = own ?? marks?.holder ?? null
-  const warnings = [...(loaded.warnings ?? []), ...(marks?.unknown === undefined ? [] : [marks.unknown])]
+  const warnings = [
+    ...(loaded.warnings ?? []),
+    ...requirementWarnings(loaded),
+    ...(marks?.unknown === undefined ? [] : [marks.unknown]),
+  ]
   const identity = {
     id,
     key,
@@ -121,6 +128,10 @@ async function planned(
       ...(loaded.longLoops && { breathe: pacer() }),
     },
     longLoops: loaded.longLoops,
+    ...(loaded.requirements && {
+      acceptsInAdvance: (approval) =>
+        whyNotInAdvance(loaded, withRequirements(approval, loaded.requirements)) === undefined,
+    }),
     ...(sight !== undefined && { model: sight.model }),
     ...(cluster !== undefined && { locked: cluster }),
   })
@@ -149,6 +160,14 @@ async function planned(
   }
   return { plan, loaded }
 }
+
+const requirementWarnings = ({ requirements = [], program }: LoadedRun): readonly string[] =>
+  requirements
+    .filter(({ harm }) => program.effect !== 'read' && (harm === 'change' || program.effect !== 'change'))
+    .map(
+      ({ name, harm }) =>
+        `The rule "${name}" of the policy requires an approval by another person before the first ${harm}.`,
+    )
 
 function checked(request: Json): PlanRequest {
   const { runbook, inputs: given = {}, ...others } = isJsonMap(request) ? request : {}

@@ -26,7 +26,7 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
-import { planQuestion, planWait } from './plan-waiting.ts'
+import { conditionToAsk, planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { hasBody } from '../interpreter/run.ts'
 import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
@@ -103,7 +103,7 @@ export class Planner {
   async #step(step: Step, at: PlanContext): Promise<void> {
     if (at.scope.ended !== undefined) return this.#lines.add(step, at, { certainty: 'sure' }, 'no')
     const here: PlanContext = at.doubts.get(mayHaveEnded) ? { ...at, happens: 'perhaps' } : at
-    const { if: condition } = step
+    const condition = step.kind === 'approve' ? conditionToAsk(this.#lines, step, here) : step.if
     if (condition === undefined) return this.#withParts(step, here)
     const needed = predictExpression(condition, here, (values) => holds(condition, values))
     if (needed.kind === 'wrong') return this.#lines.addFailing(step, here, needed)

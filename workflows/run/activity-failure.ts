@@ -1,4 +1,5 @@
 import { type ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
+import { harmIn } from '../../dsl/program/harm.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import type { FailureKind } from '../contract/ports.ts'
@@ -8,7 +9,7 @@ export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFa
   const kind = isRead ? 'failed' : 'unknown'
   if (cause instanceof ApplicationFailure) {
     const { kind: reportedKind = kind, guard } = reported(cause)
-    return new StepFailure(reportedKind, cause.message, guard)
+    return new StepFailure(reportedKind, cause.message, guard, harmIn(recordOf(cause.details?.[0])['needs']))
   }
   if (cause instanceof TimeoutFailure) {
     return new StepFailure(

@@ -6,6 +6,7 @@ import {
 } from '@temporalio/common'
 import { condition, ContinueAsNew, patched, scheduleActivity } from '@temporalio/workflow'
 import { recoveryLines } from '../../dsl/inventory/recovery.ts'
+import { identityText } from '../../dsl/policy/person.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { oneLine, shortened } from '../../dsl/util/text.ts'
@@ -94,10 +95,11 @@ export async function announceWaits(
 }
 
 function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): string {
-  const { terms = [], offers } = waiting
+  const { terms = [], offers, ask } = waiting
   return [
     `${nameOf(session)} ${questionText(waiting, waitedMs)}`,
-    `Started by ${session.requester}. The answers are: ${offers.join(', ')}. ${terms.join(' ')}`.trim(),
+    `Started by ${identityText(session.startedBy)}. The answers are: ${offers.join(', ')}. ${terms.join(' ')}`.trim(),
+    `To answer: quorate ${offers[0]} ${session.identity.id} --ask ${ask}`,
   ].join('\n')
 }
 
@@ -134,7 +136,7 @@ export async function withEndAnnounced(
 function announceEnd(session: RunSession, event: 'done' | 'failed', message: string): Promise<void> {
   const { recovery, requester, startedMs } = session
   const outcome = event === 'done' ? 'done' : phaseWords[session.phase]
-  const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${requester}`}.`
+  const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${identityText(session.startedBy)}`}.`
   const text = [`${head} ${message}`.trim(), ...(recovery ? recoveryLines(recovery) : [])]
     .filter(Boolean)
     .join('\n')

@@ -39,7 +39,7 @@ test('a waiting run shows the failure and the possible decisions first', () => {
 
 The rollback was withdrawn
 
-Waiting since 2026-11-21T08:00:00Z for one of the updates \`retry\`, \`abort\`: *More Actions* → *Send an Update*, with \`{"by": "…"}\`.
+Waiting since 2026-11-21T08:00:00Z. To answer: *More Actions* → *Send an Update* → one of \`retry\`, \`abort\`, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate retry\`.
 
 Not offered: \`skip\`, because the runbook does not allow it.
 
@@ -89,7 +89,7 @@ test('an approval shows the whole message, and how to answer', () => {
 |---|---|
 | h1 | **all** |
 
-To answer: *More Actions* → *Send an Update* → \`approve\` or \`reject\` (or \`rollback\`, \`abort\`), with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.
+To answer: *More Actions* → *Send an Update* → one of \`approve\`, \`reject\`, \`rollback\`, \`abort\`, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\`.
 
 The rollback was withdrawn
 
@@ -102,8 +102,8 @@ A rollback would undo, in this order: h2: a; h1: b.
 test.each([
   [
     'paused',
-    { pausedBy: 'ada' },
-    'Paused by ada. To resume it: *More Actions* → *Send an Update* → `resume`.',
+    { pausedBy: { by: 'ada' } },
+    'Paused by ada (unverified). To resume it: *More Actions* → *Send an Update* → `resume`.',
   ],
   [
     'queued',
@@ -193,7 +193,7 @@ Swap the **disk**.
 
 Only the role operator (ada) may answer. To confirm it, "h\\_1" has to be typed.
 
-When it is done: *More Actions* → *Send an Update* → \`confirm\`, with \`{"typed": "h_1", "by": "…", "comment": "…"}\`. If it cannot be done, \`reject\` (or \`abort\`). Or use \`quorate confirm\` or \`quorate reject\`.
+When it is done, or cannot be done: *More Actions* → *Send an Update* → one of \`confirm\`, \`reject\`, \`abort\`, with \`{"ask": 4, "typed": "h_1", "by": "…", "comment": "…"}\`. Or use \`quorate confirm --ask 4\`.
 
 Not offered: \`rollback\`, because there is nothing to roll back.
 

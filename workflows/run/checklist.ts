@@ -5,6 +5,7 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
+import { type Identity, identityText } from '../../dsl/policy/person.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { waitedFor } from '../interpreter/question-text.ts'
 import { overrideText } from '../interpreter/override.ts'
@@ -25,13 +26,14 @@ export interface ChecklistInput {
   readonly view: RunView
   /** The person who started the run, and their reason. */
   readonly by?: string
+  readonly signer?: string
   readonly reason?: string | undefined
   readonly reportUrl?: string | undefined
   /** The figures of a recovery, as lines. */
   readonly recovery?: readonly string[] | undefined
   /** The outputs of a run that is done, as Markdown. */
   readonly outputs?: readonly string[] | undefined
-  readonly pausedBy?: string
+  readonly pausedBy?: Identity
   readonly queuedBehind?: LockHolder
   /** The end of the run, in sentences. */
   readonly outcome?: string
@@ -53,10 +55,12 @@ export function checklist(input: ChecklistInput): string {
   return `${parts.join('\n\n')}\n\n${steps(view.steps).join('\n')}\n${foot}`
 }
 
-function origin({ by, reason, reportUrl }: ChecklistInput): readonly string[] {
+function origin({ by, signer, reason, reportUrl }: ChecklistInput): readonly string[] {
   if (!by) return []
   const report = reportUrl === undefined ? '' : ` [Report](${reportUrl})`
-  return [`Started by ${escaped(by)}${reason ? `: ${escaped(reason, longText)}` : ''}.${report}`]
+  return [
+    `Started by ${escaped(identityText({ by, signer }))}${reason ? `: ${escaped(reason, longText)}` : ''}.${report}`,
+  ]
 }
 
 function situation({
@@ -71,7 +75,7 @@ function situation({
     ...(queuedBehind ? [behind(queuedBehind)] : []),
     ...(pausedBy === undefined
       ? []
-      : [`Paused by ${escaped(pausedBy)}. To resume it: ${whereToClick} → \`resume\`.`]),
+      : [`Paused by ${escaped(identityText(pausedBy))}. To resume it: ${whereToClick} → \`resume\`.`]),
     ...(view.waiting ? waitingLines(view.waiting) : []),
     ...(outcome === undefined
       ? []
@@ -96,15 +100,13 @@ function waitingLines(waiting: Waiting): readonly string[] {
 }
 
 function approvalLines(waiting: Waiting, approval: Approval): readonly string[] {
-  const { failure, offers, sinceMs } = waiting
-  const { markdown, manual, answer } = approval
-  const others = offers.filter((kind) => kind !== consentTo(approval) && kind !== 'reject')
-  const or = others.length === 0 ? '' : ` (or ${others.map((kind) => `\`${kind}\``).join(', ')})`
+  const { failure, sinceMs } = waiting
+  const { markdown, manual } = approval
   return [
     `**${escaped(failure.summary)}** (${numberOf(waiting)}) ${manual ? 'has to be done by hand' : `waits for ${waitedFor(waiting)}`} since ${isoTime(sinceMs)}:`,
     markdown,
     ...termsLines(waiting),
-    answer ? answerLine(or) : manual ? confirmLine(approval, or) : approveLine(or),
+    howToAnswer(waiting),
     ...noteLines(waiting),
     ...withheldLines(waiting, ['rollback', 'abort']),
     ...rollbackLines(waiting),
@@ -118,26 +120,29 @@ const whereToClick = '*More Actions* → *Send an Update*'
 const numberOf = ({ failure, ask }: Waiting): string =>
   `step ${escaped(failure.step)}${ask === undefined ? '' : `, question ${ask}`}`
 
-const approveLine = (or: string): string =>
-  `To answer: ${whereToClick} → \`approve\` or \`reject\`${or}, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\` or \`quorate reject\`.`
-
-const answerLine = (or: string): string =>
-  `To answer: ${whereToClick} → \`answer\`, with \`{"value": "…", "by": "…", "comment": "…"}\`. To give no answer, \`reject\`${or}. Or use \`quorate answer\` or \`quorate reject\`.`
-
-function confirmLine({ typed }: Approval, or: string): string {
-  const what = codeSpan(
-    `{${typed === undefined ? '' : `"typed": ${JSON.stringify(typed)}, `}"by": "…", "comment": "…"}`,
-    longText,
-  )
-  return `When it is done: ${whereToClick} → \`confirm\`, with ${what}. If it cannot be done, \`reject\`${or}. Or use \`quorate confirm\` or \`quorate reject\`.`
+/** Every way to answer carries the number of the question, so that a late answer never applies to the next one. */
+function howToAnswer({ ask, approval, offers, signedOnly }: Waiting): string {
+  const { typed, answer, manual } = approval ?? {}
+  const fields = [
+    ...(ask === undefined ? [] : [`"ask": ${ask}`]),
+    ...(typed === undefined ? [] : [`"typed": ${JSON.stringify(typed)}`]),
+    ...(answer ? ['"value": "…"'] : []),
+    '"by": "…", "comment": "…"',
+  ]
+  const updates = offers.map((kind) => `\`${kind}\``).join(', ')
+  const command = `\`quorate ${approval ? consentTo(approval) : offers[0]}${ask === undefined ? '' : ` --ask ${ask}`}\``
+  const when = manual ? 'When it is done, or cannot be done' : 'To answer'
+  if (signedOnly)
+    return `${when}: use ${command} with your key, or the chat room. The answers are ${updates}.`
+  return `${when}: ${whereToClick} → one of ${updates}, with ${codeSpan(`{${fields.join(', ')}}`, longText)}. Or use ${command}.`
 }
 
 function failureLines(waiting: Waiting): readonly string[] {
-  const { failure, offers, sinceMs, anew } = waiting
+  const { failure, sinceMs, anew } = waiting
   return [
     `**${escaped(failure.summary)}** (${numberOf(waiting)}) ${verdicts[failure.kind]}: ${escaped(failure.message, longText)}`,
     ...noteLines(waiting),
-    `Waiting since ${isoTime(sinceMs)} for one of the updates ${offers.map((kind) => `\`${kind}\``).join(', ')}: ${whereToClick}, with \`{"by": "…"}\`.`,
+    `Waiting since ${isoTime(sinceMs)}. ${howToAnswer(waiting)}`,
     ...(anew === undefined ? [] : [`A \`retry\` starts “${escaped(anew)}” again from its first step.`]),
     ...termsLines(waiting),
     ...withheldLines(waiting, ['retry', 'skip', 'rollback', 'abort']),

@@ -25,6 +25,7 @@ import {
   untilStatus,
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
+import { decisionStatement } from '../../dsl/policy/signed.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { searchAttributes } from '../../worker/search-attributes.ts'
@@ -305,10 +306,9 @@ describe('with signed decisions', () => {
       latest.executeUpdate(decision, { args: [argument], updateId: `the ${decision}` })
     const signed = (decision: 'pause' | 'resume'): UpdateArgument => {
       const argument = { by: 'ada' }
-      const atMs = Date.now()
       return {
         ...argument,
-        signature: key.sign({ run, decision, update: `the ${decision}`, atMs, argument }),
+        signature: key.sign(decisionStatement({ run, decision, update: `the ${decision}`, argument })),
       }
     }
 

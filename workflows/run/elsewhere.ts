@@ -1,4 +1,4 @@
-import { scheduleActivity } from '@temporalio/workflow'
+import { patched, scheduleActivity, workflowInfo } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest } from '../contract/ports.ts'
 
@@ -7,7 +7,15 @@ import type { ElsewhereRequest } from '../contract/ports.ts'
  * the record treat the activity like any other action. The activity is never repeated by Temporal, because only a person
  * can tell whether that is safe.
  */
-export function quorateActivity({ activity, queue, input, timeoutMs }: ElsewhereRequest): Promise<Json> {
+export async function quorateActivity(request: ElsewhereRequest): Promise<Json> {
+  const { activity, queue, input, timeoutMs } = request
+  const isNotice = activity === 'quorate.notify' && queue === workflowInfo().taskQueue
+  // A worker that admits runs confirms that one of its actions has started this workflow.
+  if (!isNotice && patched('workers-admit-activities'))
+    await scheduleActivity('quorate.ticket', [request], {
+      startToCloseTimeout: '30s',
+      retry: { initialInterval: '500ms', maximumInterval: '10s', maximumAttempts: 30 },
+    })
   return scheduleActivity<Json>(activity, [input], {
     taskQueue: queue,
     startToCloseTimeout: timeoutMs,

@@ -5,10 +5,10 @@ import type { Consent, PlanPin, RunMemo } from '../contract/run-api.ts'
 import { failure } from './end-failure.ts'
 import type { OverrideRequest } from '../contract/ports.ts'
 
-/** The memo of the run. Fields with a wrong type are left out. */
+/** The memo of the run. Fields with a wrong type are left out. The worker checks the content of `proof`. */
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
-  const { by, reason, wait, probe, watch, plan, override, fleet, hash, thread, consent } = memo
+  const { by, reason, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
   const { continueAfterEvents, fullAfterEvents } = memo
   return {
     ...(typeof by === 'string' && by !== '' ? { by } : {}),
@@ -24,6 +24,7 @@ export function memoOf(): RunMemo {
     ...(typeof hash === 'string' ? { hash } : {}),
     ...(typeof thread === 'string' ? { thread } : {}),
     ...(isConsent(consent) ? { consent } : {}),
+    ...(isRecord(proof) && { proof }),
   }
 }
 

@@ -7,6 +7,7 @@ import {
   defineQuery,
   setCurrentDetails,
   setHandler,
+  upsertMemo,
   upsertSearchAttributes,
   type WorkflowInfo,
 } from '@temporalio/workflow'
@@ -14,6 +15,8 @@ import { type Availability, availabilityLines } from '../../dsl/inventory/availa
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
+import type { Identity } from '../../dsl/policy/person.ts'
+import { coveredBy } from '../decisions/requirements.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
@@ -61,6 +64,9 @@ export class RunSession implements Decidable {
   #cluster: string | undefined
   #view: RunView = { phase: 'starting', steps: [] }
   #pause: Pause | undefined
+  #cancelling: (Identity & { readonly atMs: number }) | undefined
+  /** The person who cancelled the run, if the client named one. */
+  canceller: Identity | undefined
   #stopped = false
   #decision: Decision | undefined
   #queuedBehind: LockHolder | undefined
@@ -86,6 +92,7 @@ export class RunSession implements Decidable {
     this.#info = info
     this.startedMs = startedMs
     this.journal = new Journal(journal)
+    if (journal === undefined && info.memo?.['signer'] !== undefined) upsertMemo({ signer: null })
   }
 
   openQueries(): void {
@@ -103,6 +110,8 @@ export class RunSession implements Decidable {
 
   loaded(loaded: LoadedRun, cluster: string | undefined): void {
     this.#loaded = loaded
+    if (loaded.signer !== undefined) upsertMemo({ by: loaded.by, signer: loaded.signer })
+    if (loaded.claimedBy !== undefined) this.#shownPhase = undefined
     this.#cluster = cluster
     this.#refresh()
   }
@@ -129,7 +138,13 @@ export class RunSession implements Decidable {
     if (!waiting) return undefined
     const { approval } = waiting
     const given = approval && this.#given.length > 0 ? { approval: { ...approval, given: this.#given } } : {}
-    const question = { ...waiting, ...given }
+    const covers = this.policy && coveredBy(approval)
+    const question = {
+      ...waiting,
+      ...given,
+      ...(covers && { covers }),
+      ...(this.policy?.requireAsk && { needsAsk: true as const }),
+    }
     const consent = consentFor(waiting, this)
     const terms = [...(typeof consent === 'string' ? [consent] : []), ...termsOf(question, this)]
     const signed = this.policy?.unsigned === 'refuse' && ({ signedOnly: true } as const)
@@ -150,6 +165,16 @@ export class RunSession implements Decidable {
   /** The person who started the run. */
   get requester(): string {
     return this.#loaded?.by ?? ''
+  }
+
+  /** The requester, and the signer who vouches for that name. */
+  get startedBy(): Pick<RunStatus, 'by' | 'signer'> {
+    const { signer } = this.#loaded ?? {}
+    return { by: this.requester, ...(signer !== undefined && { signer }) }
+  }
+
+  get claimedBy(): string | undefined {
+    return this.#loaded?.claimedBy
   }
 
   get hash(): string {
@@ -187,10 +212,20 @@ export class RunSession implements Decidable {
     return this.#recovery
   }
 
+  cancelling(person: Identity): void {
+    this.#cancelling = { ...person, atMs: Date.now() }
+  }
+
   cancel(): void {
     if (this.cancelRequested) return
     this.cancelRequested = true
-    this.note({ kind: 'cancel' })
+    const { by, signer, atMs = -Infinity } = this.#cancelling ?? {}
+    const named =
+      by !== undefined && Date.now() - atMs < 30_000
+        ? { by, ...(signer !== undefined && { signer }) }
+        : undefined
+    this.canceller = named
+    this.note({ kind: 'cancel', ...named })
   }
 
   get paused(): boolean {
@@ -205,7 +240,7 @@ export class RunSession implements Decidable {
       return 0
     }
     this.#given = [...this.#given, decision]
-    const missing = (approval?.people ?? 1) - this.#given.length
+    const missing = decision.emergency ? 0 : (approval?.people ?? 1) - this.#given.length
     if (missing <= 0) this.#decision = together(this.#given)
     else this.#refresh()
     return Math.max(0, missing)
@@ -228,8 +263,8 @@ export class RunSession implements Decidable {
     return this.#decision !== undefined
   }
 
-  pause(by: string, reason: string): void {
-    this.#pause = { by, reason, sinceMs: Date.now() }
+  pause({ by, signer }: Identity, reason: string): void {
+    this.#pause = { by, ...(signer !== undefined && { signer }), reason, sinceMs: Date.now() }
     this.#refresh()
   }
 
@@ -302,7 +337,8 @@ export class RunSession implements Decidable {
     return {
       run: this.identity,
       title: this.title,
-      by: this.requester,
+      ...this.startedBy,
+      ...(this.#loaded?.target && { target: this.#loaded.target }),
       startedMs: this.startedMs,
       inputs: this.#loaded?.inputs ?? {},
       view: this.#viewNow,
@@ -321,7 +357,7 @@ export class RunSession implements Decidable {
     return {
       run: this.identity,
       startedMs: this.startedMs,
-      by: this.requester,
+      ...this.startedBy,
       reason: memoOf().reason ?? '',
       entries: this.journal.entries,
       leftOut: this.journal.leftOut,
@@ -345,20 +381,26 @@ export class RunSession implements Decidable {
       ...(approval?.notRequester !== undefined && { notRequester: true }),
       ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),
       ...(approval?.answer && { allows: answerRule(approval.answer) }),
+      ...(approval?.harm && { harm: approval.harm }),
       offers,
     })
     const consent = consentFor(waiting, this)
     if (typeof consent !== 'object') return
-    const { author, incident, step } = consent
+    const { author, incident } = consent
     const comment = `with the proposal of ${incident}${afterColon(author.comment)}`
-    this.decide({ kind: 'approve', by: author.by, reason: comment })
+    this.decide({
+      kind: 'approve',
+      by: author.by,
+      reason: comment,
+      ...(author.emergency && { emergency: true }),
+    })
     this.note({
       ...author,
       kind: 'decision',
       decision: 'approve',
       outcome: 'accepted',
       comment,
-      step,
+      step: failure.step,
       ask,
       update: '',
     })
@@ -385,12 +427,12 @@ export class RunSession implements Decidable {
       checklist({
         title: this.title,
         view: this.#viewNow,
-        by: this.requester,
+        ...this.startedBy,
         reason: memoOf().reason,
         outputs: this.#outputs,
         reportUrl: this.#loaded?.reportUrl,
         recovery: this.#recovery && recoveryLines(this.#recovery),
-        ...(this.#pause ? { pausedBy: this.#pause.by } : {}),
+        ...(this.#pause ? { pausedBy: this.#pause } : {}),
         ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
         ...(this.#outcome !== undefined && { outcome: this.#outcome }),
         ...(this.#availability ? { availability: availabilityLines(this.#availability) } : {}),
@@ -450,7 +492,13 @@ const attributes = {
   by: defineSearchAttributeKey('QuorateBy', SearchAttributeType.KEYWORD),
 }
 
-function askedFor({ manual, answer, overrides }: Approval): 'approval' | 'manual' | 'value' | 'override' {
+function askedFor({
+  manual,
+  answer,
+  overrides,
+  request,
+}: Approval): 'approval' | 'manual' | 'value' | 'override' | 'request' {
+  if (request) return 'request'
   if (overrides !== undefined) return 'override'
   if (answer !== undefined) return 'value'
   return manual ? 'manual' : 'approval'

@@ -40,6 +40,9 @@ import { besideRecovery } from '../../dsl/inventory/recovery.ts'
 import { nextLines, outputLines } from './output-lines.ts'
 import { pacer } from './pace.ts'
 import { packed, unpacked } from './packed.ts'
+import { policyPorts } from './policy-ports.ts'
+import { untilConfirmed } from './request.ts'
+import { identityText } from '../../dsl/policy/person.ts'
 import { RunSession } from './run-session.ts'
 import { TemporalPorts } from './temporal-ports.ts'
 import { Turns } from './turns.ts'
@@ -95,10 +98,10 @@ async function run(
 ): Promise<RunResult> {
   const given = takeOptions(input)
   const override = overrideOf()
-  const carried = before ?? (await firstCarried(session, given))
-  session.loaded(carried.loaded, carried.cluster)
-  keepEvidence(session, carried.loaded)
-  const { announces, plan, recovers, lock, refusal } = carried.loaded
+  const first = before ?? (await firstCarried(session, given))
+  session.loaded(first.loaded, first.cluster)
+  keepEvidence(session, first.loaded)
+  const { announces, plan, recovers, lock, refusal } = first.loaded
   if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
   if (plan !== undefined) upsertMemo({ plan })
   if (announces !== undefined) {
@@ -106,6 +109,7 @@ async function run(
     openChatRefusals(session)
   }
   if (refusal !== undefined) throw ending(session, refusedAtStart(refusal))
+  const carried = first.loaded.isRequest ? await confirmed(session, first) : first
   const release = await locksOf(session, carried, before !== undefined)
   if (before === undefined) await asPlanned(session, release)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
@@ -116,6 +120,12 @@ async function run(
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
+}
+
+async function confirmed(session: RunSession, request: Carried): Promise<Carried> {
+  const loaded = await untilConfirmed(session, request.loaded)
+  session.loaded(loaded, request.cluster)
+  return { ...request, loaded, state: { ...request.state, asks: 1 } }
 }
 
 const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, { kind: 'done' }> => ({
@@ -135,12 +145,13 @@ async function noteRecovery(session: RunSession): Promise<void> {
 }
 
 async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
-  const { by, reason, override, plan } = memoOf()
+  const { by, reason, override, plan, proof } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
     ...given,
-    ...(override !== undefined && { overrides: true }),
+    ...(override !== undefined && { overrides: [override].flat() }),
+    ...(proof && { proof }),
     ...(plan?.lock !== undefined && { plan }),
     run: { id, key },
     ...(by !== undefined && { by }),
@@ -226,6 +237,7 @@ async function interpreted({ session, carried, input, monitor, override }: Inter
     ...(loaded.inTurns && { inTurn: new Turns().after }),
     ...(loaded.longLoops && { breathe: pacer() }),
     taskTimeoutMs: loaded.taskTimeoutMs,
+    policy: policyPorts(session, loaded),
     canContinueAsNew: (reached) =>
       canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
     continueAsNew: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
@@ -288,7 +300,9 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
 
 function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Error {
   const { overrides = [] } = session.status().view
-  const outcome = `${describeEnd(end)}${overridesSaid(overrides)}`
+  const canceller =
+    end.kind === 'cancelled' && session.canceller ? ` Cancelled by ${identityText(session.canceller)}.` : ''
+  const outcome = `${describeEnd(end)}${overridesSaid(overrides)}${canceller}`
   session.ended(end.kind, outcome)
   if (end.kind === 'cancelled') {
     upsertMemo({ outcome })

@@ -42,6 +42,7 @@ export interface TemporalPortsOptions {
   readonly inTurn?: Ports['inTurn']
   /** Missing in runs that are older than the limits of loops. */
   readonly breathe?: Ports['breathe']
+  readonly policy?: Ports['policy']
   /** The time that the workers allow a workflow task, if they have told it. */
   readonly taskTimeoutMs?: number | undefined
   /** True if the state is small enough for a new execution. */
@@ -56,6 +57,7 @@ export class TemporalPorts implements Ports {
   readonly inTurn: Ports['inTurn']
   readonly breathe: Ports['breathe']
   readonly unlimited: Ports['unlimited']
+  readonly policy: Ports['policy']
   readonly #options: TemporalPortsOptions
   /** Counts the calls of this execution. The run continues as new only after one, or it would do so for ever. */
   #calls = 0
@@ -67,6 +69,11 @@ export class TemporalPorts implements Ports {
     this.#options = options
     this.preflight = options.preflight
     this.inTurn = options.inTurn
+    const { policy } = options
+    this.policy = policy && {
+      ...policy,
+      approveInAdvance: (step, approval) => this.#counted(() => policy.approveInAdvance(step, approval)),
+    }
     this.breathe = () => {
       const pause = options.breathe?.()
       return pause && this.#inTurn(() => pause)

@@ -5,6 +5,7 @@ import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { InventoryText } from '../../../dsl/inventory/inventory-parts.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
+import type { Harm } from '../../../dsl/program/harm.ts'
 import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
@@ -163,6 +164,8 @@ export interface PreparedAction {
   readonly probe?: (context: ActionContext) => Promise<unknown>
   /** The member that a `disrupt` action takes out of service. The engine's guard checks it first. */
   readonly disrupts?: Disruption | Pause | Removal
+  /** Set if the action stops the run's cluster or loses its data. Under a policy it needs an approval of that. */
+  readonly harm?: Omit<Harm, 'cluster'>
   /** The cluster whose data the action copies. The engine's guard first checks that the data is right. */
   readonly copiesData?: DataCopy
   /** Predicts the cluster after the action succeeded. Missing if the action changes nothing that the model contains. */
@@ -216,6 +219,7 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
+  readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'>
   readonly copiesData?: (input: z.output<In>) => DataCopy
   readonly complete?: (given: Readonly<Record<string, Json>>) => Json
   readonly typedByStep?: true
@@ -264,6 +268,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     run,
     probe,
     disrupts,
+    harm,
     copiesData,
     predict,
     oneChange,
@@ -280,6 +285,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disruption && { disrupts: disruption }),
+    ...(harm && { harm: harm(input) }),
     ...(copiesData && { copiesData: copiesData(input) }),
     ...(predict && { predict: (model: ClusterModel) => predict(input, model) }),
     ...(oneChange && { oneChange }),

@@ -1,6 +1,8 @@
 import { ApplicationFailure } from '@temporalio/common'
 import type { Json } from '../../../dsl/program/program.ts'
-import type { ActionRequest, FailureKind, GateCall } from '../../../workflows/contract/ports.ts'
+import type { Harm } from '../../../dsl/program/harm.ts'
+import { requireApproval } from './approval.ts'
+import type { ActionRequest, FailureKind, GateCall, RunApprovals } from '../../../workflows/contract/ports.ts'
 import type {
   Action,
   ActionContext,
@@ -37,6 +39,8 @@ export interface Attempt extends HeldLocks {
   /** Aborts when the activity is cancelled or the worker stops. */
   readonly signal: AbortSignal
   heartbeat(progress: Json): void
+  /** Returns the approvals of the run. Default: those in the request. */
+  readonly approvals?: (needed: Harm) => Promise<RunApprovals | undefined>
   /** Runs an activity of other workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
@@ -83,6 +87,7 @@ export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknow
       {
         kind: kinds[known.name],
         ...(known instanceof RefusedError && known.guard !== undefined && { guard: known.guard }),
+        ...(known instanceof RefusedError && known.needs && { needs: known.needs }),
       },
     ],
     ...(error instanceof Error && { cause: error }),
@@ -149,6 +154,7 @@ async function runOnce(
   const { inventory } = context
   const prepared = withGuardedCluster({ action, prepared: asked, request, inventory })
   await requireLocks({ action, prepared, request, inventory }, attempt, signal)
+  await requireApproval({ action, prepared, request }, attempt.approvals)
   const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
     await requirePreconditions(prepared, context)

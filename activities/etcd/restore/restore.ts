@@ -20,6 +20,7 @@ import {
   targetEmpty,
 } from './preconditions.ts'
 import { restoreArgv } from './restore-script.ts'
+import { dataLoss, loss } from './data-loss.ts'
 import { snapshotForMember, stageSnapshot } from './restore-stage.ts'
 
 export const restoreSnapshot = defineAction({
@@ -35,6 +36,7 @@ export const restoreSnapshot = defineAction({
       .default('')
       .describe('USER:GROUP for the data; only used if nothing on the host tells the user that etcd runs as'),
     acknowledgeUnreachable,
+    loss,
   }),
   output: z.strictObject({
     path: z.string().describe('The data directory'),
@@ -45,6 +47,7 @@ export const restoreSnapshot = defineAction({
   }),
   example: stageSnapshot.example,
   timeoutMs: 60 * 60_000,
+  harm: dataLoss,
   predict: ({ member, host }, model) => memberMoved(model, member, host),
   preconditions: [
     runbookForLoss,

@@ -37,6 +37,7 @@ export const serviceStopTogether = defineAction({
   example: { cluster: 'demo', hosts: ['host-1', 'host-2', 'host-3'], outage: true },
   timeoutMs: 5 * 60_000,
   preconditions: [backedUp, ...[serviceManagerRight, jobStorable, restartSound].map(onHosts)],
+  harm: () => ({ kind: 'outage' }),
   predict: ({ hosts }, model) => hosts.reduce(memberStopped, model),
   run: async ({ cluster, hosts }, context) => {
     await waitForAll(hosts.map((host) => stopMember({ cluster, host, alone: true }, context)))

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { dataLoss, loss } from './data-loss.ts'
 import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
 import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
@@ -97,7 +98,7 @@ export const survivorForce = defineAction({
   doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URLs from its configuration and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
   effect: 'destroy',
   ...shared,
-  input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
+  input: z.strictObject({ ...input.shape, acknowledgeUnreachable, loss }),
   output: z.strictObject({
     ...facts,
     peerUrls: z.array(z.string()).describe("The member's peer URLs"),
@@ -105,6 +106,7 @@ export const survivorForce = defineAction({
     kept: z.string().describe('Path of the copy of the former data directory'),
   }),
   timeoutMs: limitMs,
+  harm: dataLoss,
   predict: ({ host }, model) => aloneOn(model, host),
   preconditions: [
     runbookForLoss,

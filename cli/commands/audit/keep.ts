@@ -1,6 +1,6 @@
 import type { RunRow } from '../../../audit/record/store.ts'
 import { type Command, type FlagSpec, type Invocation, UsageError } from '../../command.ts'
-import { whoAsks } from '../../connection.ts'
+import { whoAsks } from '../../identity.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { durationOf } from '../../flag-values.ts'
 import { findRecorded, recordFlag, sealKeyOf, withRecord } from '../../record.ts'

@@ -1,5 +1,11 @@
 import { once } from 'node:events'
 import { codeOf } from '../../../audit/record/failure.ts'
+import type { MaySee } from '../../../audit/site/viewer.ts'
+import { inspection, permit, targetOf } from '../../../dsl/policy/permit.ts'
+import { canonicalName } from '../../../dsl/policy/person.ts'
+import { governs } from '../../../dsl/policy/policy.ts'
+import { incidentWorkflow } from '../../../dsl/program/incident.ts'
+import { readRules } from '../../files/read-rules.ts'
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
@@ -13,7 +19,8 @@ export const serve: Command = {
   usage: '[--port N] [--host ADDRESS --name NAME] [--key FILE] [--anchors FILE]',
   summary: 'serve the record as web pages, until Ctrl-C',
   details: `The pages are read-only. They have no login, so the server listens on this machine only. To share them, put a reverse
-proxy with a login in front, and pass its host name as --name.`,
+proxy with a login in front, and pass its host name as --name. With --user-header, each person sees only the runs
+that the policy lets them \`look\` at.`,
   flags: {
     port: { type: 'string', value: 'N', help: 'the port (default 8234); 0 takes any free port' },
     host: { type: 'string', value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1' },
@@ -22,6 +29,11 @@ proxy with a login in front, and pass its host name as --name.`,
       multiple: true,
       value: 'NAME',
       help: 'accept requests for this host name; may be repeated',
+    },
+    'user-header': {
+      type: 'string',
+      value: 'HEADER',
+      help: 'the header in which the proxy names the user, such as X-Forwarded-User',
     },
     ...trustFlags,
     ...recordFlag,
@@ -34,6 +46,8 @@ proxy with a login in front, and pass its host name as --name.`,
       throw new UsageError('--port needs a number from 0 to 65535.')
     const host = flags.text('host')
     const verify = await trustOf(flags)
+    const header = flags.text('user-header')?.toLowerCase()
+    if (header !== undefined) await readViewer(environment, '')
     const up = readUp(homeDirectory(environment))
     return withRecord(invocation, async (store) => {
       const { serveSite } = await import('../../../audit/site/serve.ts')
@@ -43,6 +57,10 @@ proxy with a login in front, and pass its host name as --name.`,
         verify,
         names: flags.texts('name'),
         log: terminal.err,
+        ...(header !== undefined && {
+          viewer: async ({ headers: { [header]: user } }) =>
+            typeof user === 'string' && user !== '' ? readViewer(environment, user) : undefined,
+        }),
         ...(host !== undefined && { host: bareAddress(host) }),
         ...(up !== undefined && { ui: { base: up.uiUrl, namespace: up.namespace } }),
       }).catch((error: unknown) => {
@@ -60,6 +78,21 @@ proxy with a login in front, and pass its host name as --name.`,
       return exitCodes.done
     })
   },
+}
+
+/** Reads the policy for each request, so that a person who is removed from it sees nothing more. */
+async function readViewer(environment: NodeJS.ProcessEnv, user: string): Promise<MaySee> {
+  const { policy, inventory } = await readRules(environment)
+  if (!governs(policy))
+    throw new UsageError('--user-header needs a policy with "allow" (docs/permissions.md).')
+  const person = canonicalName(user, policy.aliases)
+  return ({ runbook, cluster }) => {
+    const named = {
+      runbook: runbook === incidentWorkflow ? inspection : runbook,
+      clusters: cluster === '' ? [] : [cluster],
+    }
+    return permit(policy, { person, ability: 'look', target: targetOf(named, inventory) }, inventory).ok
+  }
 }
 
 function listenError(error: unknown, port: number): unknown {

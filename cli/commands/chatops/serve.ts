@@ -46,7 +46,9 @@ export async function serveChat(
   const log = (line: string): void => say(`${new Date().toISOString()} ${line}`)
   const parts = { platform, store, files, key, metrics, log, ready: () => ready(key.signer), ...settings }
   try {
-    await withConnection({ environment }, (connection) => runGateway({ ...parts, connection }, signal))
+    await withConnection({ environment }, (connection) =>
+      runGateway({ ...parts, connection: { ...connection, keys: () => ({ key }) } }, signal),
+    )
   } finally {
     served?.close()
     store.close()
@@ -100,9 +102,9 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
     async policy() {
       const { loadPolicy } = await import('../../../worker/policy.ts')
       const loaded = await loadPolicy(policy)
-      if (loaded?.chat !== undefined) return loaded
+      if (loaded && (loaded.allow ?? loaded.chat)) return loaded
       throw new UsageError(
-        `${policy === undefined ? 'QUORATE_POLICY is not set' : `${policy} has no "chat"`}, so nobody may do anything in a chat room. docs/chatops.md has an example.`,
+        `${policy === undefined ? 'QUORATE_POLICY is not set' : `${policy} has neither "allow" nor "chat"`}, so nobody may do anything in a chat room. docs/chatops.md has an example.`,
       )
     },
   }

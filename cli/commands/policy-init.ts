@@ -1,0 +1,133 @@
+import { existsSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { personOf } from '../../dsl/policy/person.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
+import { type Command, type Flags, UsageError } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
+
+export const policyInit: Command = {
+  name: 'policy init',
+  usage: '--operators NAME,NAME [--backups NAME,NAME] [--emergency NAME] [--directory DIR]',
+  summary: 'write a starter policy, and a key for each person',
+  details: `Operators may do everything, and a second operator approves every disruption. The people under --backups may only
+take backups. The chat bot and the receiver of alerts get keys too. No file is overwritten. See docs/permissions.md.`,
+  flags: {
+    operators: {
+      type: 'string',
+      multiple: true,
+      value: 'NAMES',
+      help: 'at least two people who run and approve',
+    },
+    backups: { type: 'string', multiple: true, value: 'NAMES', help: 'people who may only take backups' },
+    emergency: {
+      type: 'string',
+      multiple: true,
+      value: 'NAMES',
+      help: 'operators who may approve alone in an emergency',
+    },
+    directory: { type: 'string', value: 'DIR', help: 'where to write policy.yaml and keys/ (default: here)' },
+  },
+  positionals: { min: 0, max: 0 },
+  async run({ flags, terminal }) {
+    const team = teamIn(flags)
+    const directory = resolve(flags.text('directory') ?? '.')
+    const policy = join(directory, 'policy.yaml')
+    const people = [...new Set([...team.operators, ...team.backups])]
+    const keys = [...people, ...services].map((signer) => ({
+      signer,
+      file: join(directory, 'keys', `${signer}.pem`),
+    }))
+    const taken = [policy, ...keys.map(({ file }) => file)].find((file) => existsSync(file))
+    if (taken !== undefined)
+      throw new UsageError(`${taken} exists. Choose another --directory. Nothing was written.`)
+    const { openSigningKey } = await import('../../client/signing.ts')
+    const signers = keys.map(({ signer, file }) => {
+      const speaksFor = signer === 'chat' ? '' : `, people: ${list([signer === 'alerts' ? 'alert' : signer])}`
+      return `  ${JSON.stringify(signer)}: { key: '${openSigningKey(file, signer).publicKey}'${speaksFor} }`
+    })
+    writeFileSync(policy, starterPolicy(team, signers), { flag: 'wx' })
+    const [first = ''] = people
+    terminal.out(
+      flags.on('json')
+        ? JSON.stringify({ policy, keys })
+        : [
+            `Wrote ${policy}, and ${keys.length} private keys in ${join(directory, 'keys')}.`,
+            `1. Restart the workers with QUORATE_POLICY=${argvText([policy])}. If runs are open, adopt them: quorate policy adopt`,
+            `2. Give each person their key, and delete it here. They set QUORATE_BY=${first} QUORATE_KEY=PATH/${first}.pem`,
+            '3. Run `quorate doctor` with the settings of a worker.',
+          ].join('\n'),
+    )
+    return exitCodes.done
+  },
+}
+
+const services = ['chat', 'alerts']
+
+type Team = Readonly<Record<'operators' | 'backups' | 'emergency', readonly string[]>>
+
+function teamIn(flags: Flags): Team {
+  const names = (flag: string): readonly string[] => {
+    const given = flags
+      .texts(flag)
+      .flatMap((text) => text.split(','))
+      .map((name) => name.trim())
+    const wrong = given.find(
+      (name) =>
+        !/^[A-Za-z][\w.-]{0,63}$/.test(name) || [...services, 'alert', 'worker'].includes(personOf(name)),
+    )
+    if (wrong !== undefined)
+      throw new UsageError(
+        `--${flag}: "${wrong}" cannot be the name of a person. Use a login such as ada, without "@".`,
+      )
+    if (given.length > 1000) throw new UsageError(`--${flag} takes at most 1000 names.`)
+    return [...new Set(given.map(personOf))]
+  }
+  const team = { operators: names('operators'), backups: names('backups'), emergency: names('emergency') }
+  if (team.operators.length < 2)
+    throw new UsageError('--operators needs at least two people, because one approves what the other starts.')
+  const outsider = team.emergency.find((name) => !team.operators.includes(name))
+  if (outsider !== undefined) throw new UsageError(`--emergency: ${outsider} is not among the --operators.`)
+  return team
+}
+
+const list = (names: readonly string[]): string => `[${names.map((name) => JSON.stringify(name)).join(', ')}]`
+
+function starterPolicy({ operators, backups, emergency }: Team, signers: readonly string[]): string {
+  const withAny = (names: readonly string[], text: string): string => (names.length > 0 ? text : '')
+  const backupRule = `  - name: the backup team takes backups
+    roles: backup-team
+    may: [look, run]
+    runbooks: etcd-backup
+    # clusters: [team=a]
+`
+  return `# Who may start runs and decide. See docs/permissions.md. \`quorate policy check\` tests it.
+roles:
+  operator: ${list(operators)}
+${withAny(backups, `  backup-team: ${list(backups)}\n`)}${withAny(emergency, `  emergency: ${list(emergency)}\n`)}
+allow:
+  - name: operators
+    roles: operator
+    may: [look, plan, run, decide, override]
+${withAny(backups, backupRule)}  - name: automatic backups
+    standing: [schedule, continuous-backup]
+    may: run
+    runbooks: [etcd-backup, etcd-backup-drill]
+  - name: alerts diagnose and propose
+    standing: alert
+    may: [look, plan]
+
+require:
+  - name: a second operator approves disruptions
+    harm: disruption
+    roles: operator
+    # clusters: [env=prod]
+${withAny(emergency, '\nemergency: emergency')}
+unsigned: refuse
+requesterApproves: false
+requireAsk: true
+
+# "chat" signs for every enrolled person. Remove it if you run no chat bot.
+signers:
+${signers.join('\n')}
+`
+}

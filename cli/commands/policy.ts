@@ -1,0 +1,124 @@
+import type { Archive } from '../../audit/record/archive.ts'
+import type { TemporalConnection } from '../../client/connection.ts'
+import { permit, requirementsFor, targetOf, wishText, type Wish } from '../../dsl/policy/permit.ts'
+import { canonicalName } from '../../dsl/policy/person.ts'
+import { governs } from '../../dsl/policy/policy.ts'
+import { abilities, standings } from '../../dsl/policy/rules.ts'
+import { suggest } from '../../dsl/util/near.ts'
+import { type Command, type Invocation, UsageError } from '../command.ts'
+import { withConnection } from '../connection.ts'
+import { whoAsks } from '../identity.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { readRules } from '../files/read-rules.ts'
+import { recordFlag, withRecord } from '../record.ts'
+import { plainLine } from '../view/terminal.ts'
+import { policyInit } from './policy-init.ts'
+
+const check: Command = {
+  name: 'policy check',
+  usage: 'WHO ACTION RUNBOOK [--cluster C] [--host H]',
+  summary: 'say whether the policy permits something, and by which rule',
+  details: `WHO is a person, or one of ${standings.join(', ')}. ACTION is one of ${abilities.join(', ')}.
+Example: quorate policy check ada run etcd-backup --cluster prod. The exit code is 0 if it is permitted, else 1.`,
+  flags: {
+    cluster: { type: 'string', short: 'c', multiple: true, value: 'CLUSTER', help: 'the cluster of the run' },
+    host: { type: 'string', multiple: true, value: 'HOST', help: 'a host that the run names or locks' },
+    policy: { type: 'string', value: 'FILE', help: 'the policy (default: QUORATE_POLICY)' },
+    inventory: {
+      type: 'string',
+      value: 'FILE',
+      help: 'the inventory (default: QUORATE_INVENTORY, else inventory.yaml)',
+    },
+  },
+  positionals: { min: 3, max: 3 },
+  async run({ positionals: [who = '', action, runbook = ''], flags, terminal, environment }) {
+    const ability = abilities.find((one) => one === action)
+    if (ability === undefined)
+      throw new UsageError(`The action is "${action}", but must be one of ${abilities.join(', ')}.`)
+    const { policy, inventory } = await readRules(environment, flags)
+    const [clusters, hosts] = [flags.texts('cluster'), flags.texts('host')]
+    for (const [kind, names, known] of [
+      ['cluster', clusters, inventory.clusters],
+      ['host', hosts, inventory.hosts],
+    ] as const) {
+      const unknown = names.find((name) => !Object.hasOwn(known, name))
+      if (unknown !== undefined)
+        throw new UsageError(
+          `The inventory has no ${kind} "${unknown}". ${suggest(unknown, Object.keys(known)) ?? ''}`,
+        )
+    }
+    const standing = standings.find((one) => one === who)
+    const target = targetOf({ runbook, clusters, hosts }, inventory)
+    const wish: Wish = {
+      ...(standing ? { standing } : { person: canonicalName(who, policy.aliases) }),
+      ability,
+      target,
+    }
+    const permission = governs(policy) ? permit(policy, wish, inventory) : undefined
+    const requirements = requirementsFor(policy, target, inventory)
+    const allowed = permission?.ok ?? true
+    const rule = permission?.ok ? permission.rule : undefined
+    const reason =
+      rule === undefined ? 'the policy has no "allow", so everybody may' : `the rule "${rule}" allows it`
+    const message =
+      permission?.ok === false
+        ? `No: ${permission.why}`
+        : `Yes: ${who} may ${wishText(wish)}, because ${reason}.`
+    const terms = requirements.map(
+      ({ name, harm, people, roles }) =>
+        `The rule "${name}" requires ${people} ${people === 1 ? 'approval' : 'approvals'}${roles ? ` from the role ${roles.join(' or ')}` : ''} before any ${harm}.`,
+    )
+    if (flags.on('json')) terminal.out(JSON.stringify({ allowed, rule, message, target, requirements }))
+    else
+      for (const line of [message, ...(allowed && ability === 'run' ? terms : [])])
+        terminal.out(plainLine(line))
+    return allowed ? exitCodes.done : exitCodes.failed
+  },
+}
+
+const adopt: Command = {
+  name: 'policy adopt',
+  usage: '[RUN ... | --all]',
+  summary: 'admit runs that were open before the policy had "allow"',
+  details: `Without arguments it lists those runs. Check each with \`quorate show\` first: nobody has verified who started it.
+The command writes to the audit log, so run it with the settings of a worker.`,
+  flags: { all: { type: 'boolean', help: 'adopt all of them' }, ...recordFlag },
+  positionals: { min: 0, max: 1000 },
+  run: (invocation) =>
+    withConnection(invocation, (connection) =>
+      withRecord(invocation, (store) => adoptRuns(invocation, connection, store), { write: true }),
+    ),
+}
+
+async function adoptRuns(invocation: Invocation, connection: TemporalConnection, store: Archive) {
+  const { positionals: named, flags, terminal, environment } = invocation
+  const { adoptionOf, findUnadmitted } = await import('../open-admissions.ts')
+  const open = await findUnadmitted(connection, store)
+  const isNamed = (id: string, name: string): boolean => id === name || id.endsWith(`-${name}`)
+  const unknown = named.find((name) => !open.some(({ id }) => isNamed(id, name)))
+  if (unknown !== undefined)
+    throw new UsageError(
+      `${unknown} is not an open run without an admission. \`quorate policy adopt\` lists those. Nothing was adopted.`,
+    )
+  const chosen = open.filter(({ id }) => flags.on('all') || named.some((name) => isNamed(id, name)))
+  if (chosen.length > 0) {
+    const { inventory } = await readRules(environment, flags)
+    for (const run of chosen)
+      await store.append([await adoptionOf(run, whoAsks(environment), { connection, store, inventory })])
+  }
+  const rows = open.map((run) => ({ id: run.id, by: run.began.by, adopted: chosen.includes(run) }))
+  if (flags.on('json')) terminal.out(JSON.stringify(rows))
+  else if (rows.length === 0) terminal.out('No open run needs to be adopted.')
+  else
+    for (const { id, by, adopted } of rows)
+      terminal.out(
+        plainLine(
+          adopted
+            ? `Adopted ${id}.`
+            : `${id}, started by ${by}, is not admitted. To adopt it: quorate policy adopt ${id}`,
+        ),
+      )
+  return exitCodes.done
+}
+
+export const policyCommands: readonly Command[] = [policyInit, check, adopt]

@@ -1,0 +1,138 @@
+import type { TemporalConnection } from '../../client/connection.ts'
+import { listSchedules } from '../../client/schedule.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { permit, type Subject, targetOf } from '../../dsl/policy/permit.ts'
+import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
+import { governs, type Policy } from '../../dsl/policy/policy.ts'
+import { listed } from '../../dsl/util/near.ts'
+import { continuousClusters } from '../../worker/continuous-backup.ts'
+import { findUnadmitted } from '../open-admissions.ts'
+import { withRecord } from '../record.ts'
+import { type DoctorFinding, findingsOf } from './finding.ts'
+
+const { ok, warning, problem } = findingsOf('policy')
+
+/** Says what a policy leaves open, and which automatic starts it stops. */
+export function checkPolicy(
+  policy: Policy | undefined,
+  inventory: Inventory,
+  hasAlerts: boolean,
+): readonly DoctorFinding[] {
+  const found = (is: boolean, finding: DoctorFinding) => (is ? [finding] : [])
+  const starter = '`quorate policy init` writes a policy that closes this (docs/permissions.md).'
+  const clusters = continuousClusters(Object.values(inventory.clusters))
+  const stopped = (subject: Subject, runbook: string, names: readonly string[]) =>
+    names.filter((name) => !isPermitted(policy, subject, runbook, name, inventory))
+  const backups = stopped({ standing: 'continuous-backup' }, 'etcd-backup', clusters)
+  const alerts = hasAlerts
+    ? stopped({ standing: 'alert' }, 'etcd-inspect', Object.keys(inventory.clusters))
+    : []
+  const { signers = {}, roles = {} } = policy ?? {}
+  const keys = Object.entries(signers)
+  const gateways = keys.filter(([, { people }]) => people === undefined).map(([name]) => name)
+  const keyless = [...new Set(Object.values(roles).flat())].filter(
+    (name) => !keys.some(([, { people = [] }]) => isAmong(name, people)),
+  )
+  const isSigned = policy?.unsigned === 'refuse'
+  return [
+    governs(policy)
+      ? ok(`Workers execute only admitted runs. Rules under "allow": ${policy.allow.length}.`)
+      : warning(
+          `Everybody who can write to the Temporal namespace can start any runbook on any cluster, and act as root on the hosts.`,
+          starter,
+        ),
+    ...found(
+      policy !== undefined && !isSigned,
+      warning(
+        'Names are not verified: a client can start and decide under any name.',
+        'Add "signers", and set "unsigned: refuse".',
+      ),
+    ),
+    ...found(
+      policy !== undefined && policy.requesterApproves !== false,
+      warning(
+        'People may approve their own outages and data loss, also in advance.',
+        'Set "requesterApproves: false", or add a rule under "require".',
+      ),
+    ),
+    ...found(
+      policy !== undefined && !policy.requireAsk,
+      warning(
+        'An answer without the number of its question applies to whichever question is open.',
+        'Set "requireAsk: true". Scripts then need --ask.',
+      ),
+    ),
+    ...found(isSigned && gateways.length > 0, ok(`These keys sign for every person: ${listed(gateways)}.`)),
+    ...found(
+      isSigned && governs(policy) && keyless.length > 0,
+      warning(
+        `Without a personal key, these people can work only in chat: ${listed(keyless, 10)}.`,
+        'They run `quorate key`. Add what it prints under "signers".',
+      ),
+    ),
+    ...found(
+      backups.length > 0,
+      stops(
+        policy,
+        `the continuous backup of ${listed(backups, 10)}`,
+        'Add a rule with "standing: continuous-backup" and "may: run".',
+      ),
+    ),
+    ...found(
+      alerts.length > 0,
+      stops(
+        policy,
+        `the diagnosis of alerts on ${listed(alerts, 10)}`,
+        'Add a rule with "standing: alert" and "may: [look, plan]", and give `quorate alerts` a key.',
+      ),
+    ),
+  ]
+}
+
+/** Finds the schedules and open runs that the policy stops, or that a policy with `allow` would stop. */
+export async function checkStarts(
+  policy: Policy | undefined,
+  inventory: Inventory,
+  connection: TemporalConnection,
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly DoctorFinding[]> {
+  const schedules = (await listSchedules(connection)).filter(({ runbook, cluster, by = '', signer }) => {
+    const subjects = [{ standing: 'schedule' }, { person: canonicalName(by, policy?.aliases) }] as const
+    const isSigned = policy?.unsigned !== 'refuse' || Object.hasOwn(policy.signers ?? {}, signer ?? '')
+    return (
+      !isSigned ||
+      cluster === undefined ||
+      !subjects.every((subject) => isPermitted(policy, subject, runbook, cluster, inventory))
+    )
+  })
+  const open =
+    policy === undefined
+      ? []
+      : await withRecord({ environment }, (store) => findUnadmitted(connection, store))
+  return [
+    ...schedules.map(({ name }) =>
+      stops(
+        policy,
+        `the schedule ${name}`,
+        'It needs a rule with "standing: schedule". Create it again with `quorate schedule`, as a person who may run it, with QUORATE_KEY set.',
+      ),
+    ),
+    ...open.map(({ id }) => stops(policy, `the open run ${id}`, 'Adopt it with `quorate policy adopt`.')),
+  ]
+}
+
+function isPermitted(
+  policy: Policy | undefined,
+  subject: Subject,
+  runbook: string,
+  cluster: string,
+  inventory: Inventory,
+): boolean {
+  const target = targetOf({ runbook, clusters: cluster === '' ? [] : [cluster] }, inventory)
+  return governs(policy) && permit(policy, { ...subject, ability: 'run', target }, inventory).ok
+}
+
+const stops = (policy: Policy | undefined, what: string, remedy: string): DoctorFinding =>
+  governs(policy)
+    ? problem(`The policy stops ${what}.`, remedy)
+    : warning(`A policy with "allow" would stop ${what}, unless it provides for that.`, remedy)

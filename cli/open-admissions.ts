@@ -1,0 +1,75 @@
+import type { Archive } from '../audit/record/archive.ts'
+import type { NewEvent, RunBegan } from '../audit/record/event.ts'
+import { parseStored } from '../audit/record/sql.ts'
+import type { TemporalConnection } from '../client/connection.ts'
+import { Rejected } from '../client/errors.ts'
+import { describeRun, listRuns } from '../client/run.ts'
+import { inspection, type RuledInventory, targetOf, targetOfRun } from '../dsl/policy/permit.ts'
+import type { Program } from '../dsl/program/program.ts'
+import { isJsonMap } from '../dsl/util/json.ts'
+import { admissionEvent } from '../worker/admission/admit.ts'
+
+/** An open run that a worker began without an admission. */
+export interface UnadmittedRun {
+  readonly id: string
+  readonly key: string
+  readonly isFleet: boolean
+  readonly began: RunBegan
+}
+
+export async function findUnadmitted(
+  connection: TemporalConnection,
+  store: Archive,
+): Promise<readonly UnadmittedRun[]> {
+  const found: UnadmittedRun[] = []
+  for (const { id, runbook } of await listRuns(connection, { open: true, limit: 1000 })) {
+    const { raw, runId } = await connection.ask(() => connection.client.workflow.getHandle(id).describe())
+    const key = raw.workflowExecutionInfo?.firstRunId || runId
+    const [first, ...others] = await store.eventsNamed(key, [
+      'run.began',
+      'run.requested',
+      'run.admitted',
+      'run.ended',
+    ])
+    if (first?.name === 'run.began' && others.length === 0)
+      found.push({ id, key, isFleet: runbook === 'quorateFleet', began: first.data })
+  }
+  return found
+}
+
+/** Returns the event that admits an open run as it began. Throws `Rejected`. */
+export async function adoptionOf(
+  { id, key, isFleet, began }: UnadmittedRun,
+  adoptedBy: string,
+  {
+    connection,
+    store,
+    inventory,
+  }: { readonly connection: TemporalConnection; readonly store: Archive; readonly inventory: RuledInventory },
+): Promise<NewEvent> {
+  const program = parseStored<Program>(
+    store.name,
+    Buffer.from((await store.blob(began.program)) ?? []).toString(),
+  )
+  const named = targetOfRun(
+    { program, inputs: isJsonMap(began.inputs) ? began.inputs : {}, lock: began.lock },
+    began.cluster,
+    inventory,
+  )
+  // The steps of a fleet are its clusters.
+  const steps = isFleet ? (await describeRun(connection, id)).status?.view.steps : []
+  if (steps === undefined)
+    throw new Rejected(`No worker answers for the fleet ${id}. Start one, and adopt it then.`)
+  const clusters = [...named.clusters, ...steps.map(({ step }) => step)]
+  const target = targetOf({ ...named, clusters, ...(began.alerts && { runbook: inspection }) }, inventory)
+  const kind = isFleet ? 'fleet' : began.alerts ? 'incident' : 'run'
+  return admissionEvent({ id, key }, 'run.admitted', {
+    kind,
+    by: began.by,
+    signer: began.signer,
+    adoptedBy,
+    target,
+    overrides: [],
+    requirements: [],
+  })
+}

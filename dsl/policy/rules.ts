@@ -1,0 +1,100 @@
+import { z } from 'zod'
+import { type HarmKind, harmKinds } from '../program/harm.ts'
+
+export const abilities = ['look', 'plan', 'run', 'decide', 'override'] as const
+
+export type Ability = (typeof abilities)[number]
+
+/** Everything that starts runs without a person. */
+export const standings = ['schedule', 'alert', 'continuous-backup'] as const
+
+export type Standing = (typeof standings)[number]
+
+/** The runs that a rule is about. A key that is left out does not restrict the rule. */
+export interface RuleScope {
+  readonly name: string
+  readonly runbooks?: readonly string[] | undefined
+  readonly clusters?: readonly string[] | undefined
+  readonly hosts?: readonly string[] | undefined
+}
+
+/** A rule under `allow`. */
+export interface Grant extends RuleScope {
+  readonly roles?: readonly string[] | undefined
+  readonly standing?: readonly Standing[] | undefined
+  readonly may: readonly Ability[]
+}
+
+/** An approval that the policy demands before a harm, from people other than the requester. */
+export interface Requirement {
+  readonly name: string
+  readonly harm: HarmKind
+  readonly roles?: readonly string[] | undefined
+  readonly people: number
+}
+
+/** The permissions of a role under `chat`. */
+export interface ChatGrant {
+  readonly clusters: readonly string[]
+  readonly may: readonly Ability[]
+}
+
+export const roleName = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/, {
+  error: 'A role must start with a letter and contain only letters, digits, "_" and "-".',
+})
+
+export const oneOrMore = <Item extends z.ZodType<string>>(item: Item) =>
+  z.union([item, z.array(item).min(1).max(1000)])
+
+const list = <Name extends string>(item: z.ZodType<Name>) =>
+  oneOrMore(item).transform((given): readonly Name[] => (Array.isArray(given) ? given : [given]))
+
+const pattern = (example: string) =>
+  z.string().regex(/^[A-Za-z0-9._*-]+$/, {
+    error: `Write the name of ${example}, or a pattern such as "staging-*".`,
+  })
+
+const selection = z.string().regex(/^!?[\w.*/=&-]+$/, {
+  error: 'Write a name, a pattern such as "staging-*" or a label such as "env=prod". List several in [ ].',
+})
+
+const scope = {
+  name: z.string().min(1).max(100).describe('The name of the rule, for messages and the audit log.'),
+  runbooks: list(pattern('a runbook')).describe('Names or patterns. Default: all runbooks.').optional(),
+  clusters: list(selection)
+    .describe('Names, patterns or labels. `!` excludes. Default: all clusters, and runs without one.')
+    .optional(),
+  hosts: list(selection)
+    .describe('Names, groups, patterns or labels. `!` excludes. Default: all hosts.')
+    .optional(),
+}
+
+export const grantSchema = z
+  .strictObject({
+    ...scope,
+    roles: list(roleName).describe('The roles that get the permissions.').optional(),
+    standing: list(z.enum(standings)).describe('The starts without a person that get them.').optional(),
+    may: list(z.enum(abilities)).describe(
+      '`look` at runs, `plan` and `run` runbooks, `decide` about runs, `override` guards.',
+    ),
+  })
+  .refine(({ roles, standing }) => roles !== undefined || standing !== undefined, {
+    error: 'A rule needs "roles" or "standing".',
+  })
+
+export const requirementSchema = z.strictObject({
+  ...scope,
+  harm: z.enum(harmKinds).describe('The least harm that needs the approval.'),
+  roles: list(roleName).describe('The roles that may give it. Default: those that may approve.').optional(),
+  people: z.int().min(1).max(20).describe('How many people besides the requester approve.').default(1),
+})
+
+export const chatGrantSchema = z.strictObject({
+  clusters: list(pattern('a cluster')).describe('Names of clusters, or patterns: `prod-*`.'),
+  may: z
+    .array(z.enum(abilities).exclude(['override']))
+    .min(1)
+    .describe(
+      '`look` at runs, `plan` and `run` runbooks, `decide` about runs. No permission includes another.',
+    ),
+})

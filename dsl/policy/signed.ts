@@ -1,0 +1,101 @@
+import { runOptionsKey } from '../program/run-options.ts'
+import { canonicalText } from '../util/canonical.ts'
+import { isJsonMap, type Json } from '../util/json.ts'
+import type { DecisionName } from './decision-names.ts'
+
+/** A signature over the `signedText` of a statement. */
+export interface Signature {
+  /** The name of the signer in the policy. */
+  readonly signer: string
+  /** The time of signing. */
+  readonly atMs: number
+  /** Ed25519, base64. */
+  readonly value: string
+}
+
+/** Each kind of statement has a format of its own, so that a signature counts for one purpose only. */
+export interface Statement {
+  readonly format: 'quorate-decision/1' | 'quorate-start/1' | 'quorate-alert/1'
+}
+
+/** The text that the client signs and the worker verifies: canonical JSON in ASCII. */
+export const signedText = (statement: Statement, { signer, atMs }: Omit<Signature, 'value'>): string =>
+  canonicalText({ ...statement, signer, atMs }).replaceAll(
+    /[^ -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
+export interface SignedDecision {
+  /** The workflow ID, and the run ID of the first execution. */
+  readonly run: { readonly id: string; readonly key: string }
+  readonly decision: DecisionName | 'cancel'
+  /** The ID of the update. Temporal accepts each ID only once, which prevents replays. */
+  readonly update: string
+  /** The argument of the update. Its empty fields are not signed. */
+  readonly argument: object
+}
+
+export function decisionStatement({ run, decision, update, argument }: SignedDecision): Statement {
+  const fields = Object.entries(argument).filter(
+    ([name, value]) => name !== 'signature' && value !== undefined && value !== null && value !== '',
+  )
+  const signed = { run: { id: run.id, key: run.key }, decision, update, argument: Object.fromEntries(fields) }
+  return { format: 'quorate-decision/1', ...signed }
+}
+
+/** The workers that a start or an alert is meant for. */
+export interface Audience {
+  readonly namespace: string
+  readonly taskQueue: string
+}
+
+/** A schedule, as its creator has signed it. */
+export interface SignedSchedule {
+  readonly name: string
+  readonly by: string
+  readonly everyMs?: number | undefined
+  readonly cron?: readonly string[] | undefined
+}
+
+export interface SignedStart {
+  /** The workflow ID, or the name of a schedule. */
+  readonly id: string
+  readonly kind: 'run' | 'plan' | 'fleet'
+  /** "" for a fleet, whose inputs name the runbook. */
+  readonly runbook: string
+  readonly inputs: Json
+  readonly by: string
+  readonly override?: readonly string[] | undefined
+  readonly schedule?: SignedSchedule | undefined
+}
+
+export const scheduleRequester = ({ name, by }: SignedSchedule): string => `schedule ${name}, made by ${by}`
+
+export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): Statement {
+  const { id, kind, runbook, by, override = [], schedule } = start
+  const { [runOptionsKey]: _options, ...inputs } = isJsonMap(start.inputs) ? start.inputs : {}
+  const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
+  return { format: 'quorate-start/1', ...{ namespace, taskQueue }, ...signed }
+}
+
+/** The receiver of alerts signs under this name. */
+export const alertSender = 'alert'
+
+export function alertStatement(
+  { namespace, taskQueue }: Audience,
+  cluster: string,
+  { id, name, firedMs }: { readonly id: string; readonly name: string; readonly firedMs: number },
+): Statement {
+  return { format: 'quorate-alert/1', ...{ namespace, taskQueue, cluster, id, name, firedMs } }
+}
+
+/** The memo `proof` of a start. */
+export interface StartProof {
+  /** By a signer of the policy. */
+  readonly signature?: Signature | undefined
+  /** By the owner of the servers of `--local`. */
+  readonly owner?: Signature | undefined
+  /** A worker has started the run, and has noted that in the audit database. */
+  readonly ticket?: true | undefined
+  readonly schedule?: SignedSchedule | undefined
+}

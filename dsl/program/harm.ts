@@ -1,0 +1,68 @@
+import { recordOf } from '../util/json.ts'
+
+/** The kinds of harm, from the least to the worst. An approval of one kind covers the kinds before it. */
+export const harmKinds = ['change', 'disruption', 'outage', 'data-loss'] as const
+
+export type HarmKind = (typeof harmKinds)[number]
+
+/** The harm that an action does, or that an approval covers. A bound that is left out is no bound. */
+export interface Harm {
+  /** "" in a run without a cluster. */
+  readonly cluster: string
+  readonly kind: HarmKind
+  /** The origin of the restored data: `HOST:PATH` for a snapshot, `HOST` for any data on that host. */
+  readonly source?: string
+  /** The last revision that is kept. */
+  readonly revision?: number
+  /** The last revision that is lost, if that is known. */
+  readonly knownRevision?: number
+}
+
+export const isAtLeast = (kind: HarmKind, least: HarmKind): boolean =>
+  harmKinds.indexOf(kind) >= harmKinds.indexOf(least)
+
+/** True if a person who approved the first harm has accepted the second one too. */
+export function covers(approved: Harm, needed: Harm): boolean {
+  if (approved.cluster !== needed.cluster || !isAtLeast(approved.kind, needed.kind)) return false
+  if (needed.kind !== 'data-loss') return true
+  const { source, revision = -Infinity, knownRevision = Infinity } = approved
+  return (
+    (source === undefined || needed.source === source || needed.source?.startsWith(`${source}:`) === true) &&
+    (needed.revision ?? -Infinity) >= revision &&
+    (needed.knownRevision ?? Infinity) <= knownRevision
+  )
+}
+
+/** Reads a harm from JSON. "" and -1 stand for a bound that is unknown. Undefined if the value is no harm. */
+export function harmIn(value: unknown): Harm | undefined {
+  const { cluster, kind: named, source, revision, knownRevision } = recordOf(value)
+  const kind = harmKinds.find((one) => one === named)
+  if (kind === undefined || typeof cluster !== 'string') return undefined
+  if (kind !== 'data-loss') return { cluster, kind }
+  return {
+    cluster,
+    kind,
+    ...(typeof source === 'string' && source !== '' && { source }),
+    ...(typeof revision === 'number' && revision >= 0 && { revision }),
+    ...(typeof knownRevision === 'number' && knownRevision >= 0 && { knownRevision }),
+  }
+}
+
+/** A noun phrase: `an outage of prod`. */
+export function harmText({ cluster, kind, source, revision, knownRevision }: Harm): string {
+  const subject = `${nouns[kind]} ${cluster || 'the hosts of this run'}`
+  if (kind !== 'data-loss') return subject
+  const bounds = [
+    ...(source === undefined ? [] : [`restored from ${source}`]),
+    ...(revision === undefined ? [] : [`kept up to revision ${revision}`]),
+    ...(knownRevision === undefined ? [] : [`newest revision ${knownRevision}`]),
+  ]
+  return bounds.length === 0 ? subject : `${subject} (${bounds.join(', ')})`
+}
+
+const nouns: Readonly<Record<HarmKind, string>> = {
+  change: 'a change to',
+  disruption: 'a disruption of',
+  outage: 'an outage of',
+  'data-loss': 'data loss in',
+}

@@ -1,0 +1,59 @@
+import { defaultPayloadConverter } from '@temporalio/common'
+import type { TemporalConnection } from '../../client/connection.ts'
+import { until } from './until.ts'
+
+/** The name and the input of an activity. */
+export type ActivityCall = readonly [name: string, input: unknown]
+
+/**
+ * Does what any client with write access to the lab's namespace can do: it takes a task of a workflow from a queue, and
+ * answers it by scheduling activities for Quorate's workers. Returns a function that waits for their ends: the type of
+ * each failure, or `completed`.
+ */
+export async function scheduleAsWorker(
+  { client, namespace }: TemporalConnection,
+  queue: string,
+  workflowId: string,
+  calls: readonly ActivityCall[],
+): Promise<() => Promise<readonly string[]>> {
+  const service = client.workflowService
+  const poll = () =>
+    client.withDeadline(Date.now() + 70_000, () =>
+      service.pollWorkflowTaskQueue({ namespace, taskQueue: { name: queue }, identity: 'stranger' }),
+    )
+  let task = await poll()
+  while (task.workflowExecution?.workflowId !== workflowId) task = await poll()
+  await service.respondWorkflowTaskCompleted({
+    namespace,
+    taskToken: task.taskToken,
+    commands: calls.map(([name, input], at) => ({
+      commandType: 1,
+      scheduleActivityTaskCommandAttributes: {
+        activityId: `stranger-${at}`,
+        activityType: { name },
+        taskQueue: { name: 'quorate' },
+        input: { payloads: [defaultPayloadConverter.toPayload(input)] },
+        startToCloseTimeout: { seconds: 120 as never },
+        retryPolicy: { maximumAttempts: 1 },
+      },
+    })),
+  })
+  return async () => {
+    let ends: (string | undefined)[] = []
+    await until('the activities to end', async () => {
+      const events = (await client.workflow.getHandle(workflowId).fetchHistory()).events ?? []
+      ends = calls.map((_, at) => {
+        const scheduled = events.find(
+          (event) => event.activityTaskScheduledEventAttributes?.activityId === `stranger-${at}`,
+        )
+        const isOwn = (end?: { scheduledEventId?: unknown } | null) =>
+          String(end?.scheduledEventId) === String(scheduled?.eventId)
+        const failure = events.map((event) => event.activityTaskFailedEventAttributes).find(isOwn)?.failure
+        const isCompleted = events.some((event) => isOwn(event.activityTaskCompletedEventAttributes))
+        return isCompleted ? 'completed' : (failure?.applicationFailureInfo?.type ?? undefined)
+      })
+      return ends.every((end) => end !== undefined)
+    })
+    return ends.map(String)
+  }
+}

@@ -1,0 +1,156 @@
+import { InputError } from '../../activities/common/failure.ts'
+import type { DecisionChecked, NewEvent, RunAdmitted } from '../../audit/record/event.ts'
+import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
+import { governs } from '../../dsl/policy/policy.ts'
+import type { Ability } from '../../dsl/policy/rules.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { isJsonMap, type Json } from '../../dsl/util/json.ts'
+import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
+import { admitsRuns, type Authority, requirePermission } from './authority.ts'
+import type { Starter } from './identify.ts'
+import { digestOf } from './ledger.ts'
+
+export interface Candidate {
+  readonly run: LoadRequest['run']
+  readonly starter: Starter
+  readonly loaded: LoadedRun
+  /** The inputs as the client gave them. */
+  readonly given: LoadRequest['inputs']
+  readonly target: RunTarget
+  readonly inventory: Inventory
+  readonly catalogue: Catalogue
+}
+
+/** The result of an admission: the run, and the events to write after its beginning. */
+export interface Admission {
+  readonly loaded: LoadedRun
+  readonly events: readonly NewEvent[]
+}
+
+/** Checks a start against the policy. Throws `InputError` if it is not permitted. */
+export async function admit(authority: Authority, candidate: Candidate): Promise<Admission> {
+  const { run, loaded, target, inventory } = candidate
+  const { policy, kind, overrides, isRequest } = candidate.starter
+  const requirements = policy ? requirementsFor(policy, target, inventory) : []
+  const checked: LoadedRun = {
+    ...loaded,
+    ...(policy && { requirements }),
+    ...(governs(policy) && { target }),
+  }
+  if (!admitsRuns(authority, policy)) return { loaded: checked, events: [] }
+  try {
+    const { approval, ...origin } = candidate.starter.parent
+      ? await inherited(authority, candidate)
+      : permitted(candidate, candidate.starter)
+    const data: RunAdmitted = {
+      kind,
+      ...origin,
+      target,
+      overrides,
+      requirements,
+      digest: digestOfInputs(loaded),
+    }
+    const { by, signer, claimedBy } = data
+    return {
+      loaded: {
+        ...checked,
+        by,
+        ...(signer !== undefined && { signer }),
+        ...(claimedBy !== undefined && { claimedBy }),
+        ...(isRequest && { isRequest }),
+      },
+      events: [
+        admissionEvent(run, isRequest ? 'run.requested' : 'run.admitted', data),
+        ...(approval ? [checkedEvent(run, approval)] : []),
+      ],
+    }
+  } catch (error) {
+    throw error instanceof InputError ? new InputError(`${error.message} Nothing was touched.`) : error
+  }
+}
+
+export const digestOfInputs = ({
+  inputs,
+  inventory,
+}: {
+  readonly inputs: Json
+  readonly inventory?: Json | undefined
+}): string => digestOf({ inputs, inventory })
+
+export const abilitiesToStart = (
+  kind: RunAdmitted['kind'],
+  overrides: readonly string[],
+): readonly Ability[] => (kind === 'plan' ? ['plan'] : overrides.length > 0 ? ['run', 'override'] : ['run'])
+
+type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'standing' | 'claimedBy' | 'rule' | 'parent'> & {
+  readonly approval?: DecisionChecked
+}
+
+/** A schedule needs a standing grant, and its creator the permission to start the run. */
+function permitted(
+  { starter: { policy, kind, overrides, isRequest }, target, inventory }: Candidate,
+  { by, signer, standing, person }: Pick<Starter, 'by' | 'signer' | 'standing' | 'person'>,
+): Origin {
+  if (isRequest) return { by }
+  const subjects = [...(standing ? [{ standing }] : []), ...(person === undefined ? [] : [{ person }])]
+  const [rule] = subjects.map((subject) =>
+    requirePermission(policy, subject, abilitiesToStart(kind, overrides), target, inventory),
+  )
+  return { by, signer, standing, rule }
+}
+
+/** A fleet starts its runbook once on each of its clusters. An incident plans, and starts what was approved. */
+async function inherited({ ledger }: Authority, candidate: Candidate): Promise<Origin> {
+  const { starter, loaded, given, run, target, catalogue } = candidate
+  const { key: parent = '', began, admitted, decisions = [] } = starter.parent ?? {}
+  const { cluster, ...inputs } = isJsonMap(given) ? given : {}
+  const refusal = new InputError(`The ${admitted?.kind} that started this run was not admitted for it.`)
+  if (!admitted || starter.overrides.length > 0) throw refusal
+  const { by, signer, standing, claimedBy, rule } = admitted
+  if (admitted.kind === 'fleet') {
+    const isSame =
+      loaded.hash === began?.hash && (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
+    const isOwn =
+      starter.kind === 'run' && isSame && admitted.target.clusters.some((name) => name === cluster)
+    if (!isOwn || !(await ledger.claim({ parent, cluster }, run.key))) throw refusal
+    return { by, signer, standing, claimedBy, rule, parent }
+  }
+  if (!target.clusters.every((name) => admitted.target.clusters.includes(name))) throw refusal
+  const starts = digestOf({ runbook: target.runbook, inputs: given })
+  const approval = starter.kind === 'run' ? decisions.findLast((one) => one.starts === starts) : undefined
+  if (approval && (await ledger.claim({ parent, update: approval.update }, run.key)))
+    return {
+      ...permitted(candidate, { by: approval.by, signer: approval.signer, person: approval.by }),
+      parent,
+      ...(approval.harm && { approval }),
+    }
+  const needsPerson = starter.kind === 'run' ? whyNotUnattended(loaded.program, catalogue) : undefined
+  if (needsPerson !== undefined) throw new InputError(needsPerson)
+  return { ...permitted(candidate, { by, signer, standing: 'alert' }), parent }
+}
+
+type RunRef = LoadRequest['run']
+
+export const admissionEvent = (
+  run: RunRef,
+  name: 'run.requested' | 'run.admitted',
+  data: RunAdmitted,
+): NewEvent => ({
+  run: run.key,
+  workflow: run.id,
+  id: name,
+  at: new Date().toISOString(),
+  name,
+  data,
+})
+
+export const checkedEvent = (run: RunRef, data: DecisionChecked): NewEvent => ({
+  run: run.key,
+  workflow: run.id,
+  id: `checked/${digestOf(data).slice(0, 32)}`,
+  at: new Date().toISOString(),
+  name: 'decision.checked',
+  data,
+})

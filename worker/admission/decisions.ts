@@ -1,0 +1,178 @@
+import { InputError } from '../../activities/common/failure.ts'
+import type { DecisionChecked, RunAdmitted } from '../../audit/record/event.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { canonicalName, isAmong, personOf } from '../../dsl/policy/person.ts'
+import { governs, type Policy } from '../../dsl/policy/policy.ts'
+import { covers, type Harm, harmText } from '../../dsl/program/harm.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import { mapValues, own } from '../../dsl/util/json.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
+import type { Covered } from '../../workflows/contract/ports.ts'
+import type { DecisionCheck, DecisionVerdict } from '../../workflows/contract/run-api.ts'
+import { coveredBy, withRequirements } from '../../workflows/decisions/requirements.ts'
+import { checkSignature } from '../../workflows/decisions/signature.ts'
+import { authorOf } from '../../workflows/decisions/update-argument.ts'
+import { whyNotAllowed, whyNotInAdvance } from '../../workflows/decisions/who-may.ts'
+import { abilitiesToStart, admissionEvent, checkedEvent } from './admit.ts'
+import { type Authority, findEntry, requirePermission } from './authority.ts'
+import { currentExecution } from './execution.ts'
+import { digestOf, type LedgerEntry } from './ledger.ts'
+
+/** The activity `quorate.decision`. `tellEverybody` sends a notification to all channels. */
+export async function checkDecision(
+  authority: Authority,
+  check: DecisionCheck,
+  tellEverybody: (request: NotifyRequest) => Promise<unknown>,
+): Promise<DecisionVerdict> {
+  const current = await authority.policy()
+  if (current === undefined) return {}
+  const { run, decision, update, argument, step = '', approval } = check
+  const policy = governs(current) ? current : withCurrentPeople(check.policy, current)
+  const signature =
+    update === '' ? undefined : checkSignature({ run, decision, update, argument, policy, nowMs: Date.now() })
+  if (signature?.ok === false)
+    return { why: `The policy has changed since this run started. ${signature.why}` }
+  const { comment, by: name } = authorOf(argument)
+  const by = canonicalName(name, policy.aliases)
+  const signer = signature?.signer
+  const emergency = argument.emergency && { signer }
+  const terms = approval?.by || approval?.required || approval?.request ? approval : undefined
+  const why = whyNotAllowed({ decision, by, policy, requester: '', approval: terms, emergency })
+  if (why !== undefined) return { why }
+  try {
+    if (governs(policy)) await recordDecision(authority, policy, check, { by, signer })
+  } catch (error) {
+    if (error instanceof InputError) return { why: error.message }
+    throw error
+  }
+  const subject = approval?.harm ? harmText(approval.harm) : `the step ${step}`
+  const text = `EMERGENCY ACCESS: ${by} approved ${subject} alone, in the run ${run.id}. Reason: ${comment}`
+  if (emergency) await tellEverybody({ run, step, text, name: `emergency/${update}` })
+  return {}
+}
+
+/** A run keeps its policy, but a person or a key that has been removed since has no authority in it. */
+function withCurrentPeople(pinned: Policy, current: Policy): Policy {
+  const everybody = Object.values(current.roles).flat()
+  const roles = mapValues(pinned.roles, (_, role) => own(current.roles, role) ?? everybody)
+  return { ...pinned, roles, ...(pinned.signers && current.signers && { signers: current.signers }) }
+}
+
+/** Records a decision for the executor, and admits the request that it confirms. Throws `InputError`. */
+async function recordDecision(
+  authority: Authority,
+  policy: Policy,
+  { run, decision, update, argument, step, approval }: DecisionCheck,
+  person: Pick<DecisionChecked, 'by' | 'signer'>,
+): Promise<void> {
+  const [entry, inventory] = await Promise.all([
+    findEntry(authority, currentExecution()),
+    authority.inventory(),
+  ])
+  const admission = entry?.admitted ?? entry?.requested
+  if (entry?.key !== run.key || admission === undefined)
+    throw new InputError(
+      'This run was not admitted. An administrator can adopt it with `quorate policy adopt`.',
+    )
+  const covered: Covered = (['approve', 'confirm'].includes(decision) && coveredBy(approval)) || {}
+  const isBound = canonicalText(argument.covers ?? {}) === canonicalText(covered) && argument.step === step
+  if (person.signer !== undefined && Object.keys(covered).length > 0 && !isBound && !admission.adoptedBy)
+    throw new InputError(
+      `A signed "${decision}" needs the fields "step" and "covers" of the run's status. Upgrade the client.`,
+    )
+  const { by, signer } = update === '' ? admission : person
+  const { harm, overrides, starts }: Covered = decision === 'approve' ? covered : {}
+  const data: DecisionChecked = {
+    decision,
+    by,
+    signer,
+    update,
+    step,
+    harm,
+    overrides,
+    starts: starts && digestOf(starts),
+    emergency: argument.emergency,
+  }
+  const events = [checkedEvent(run, data)]
+  if (entry.admitted) {
+    const target = { ...admission.target, runbook: covered.starts?.runbook ?? admission.target.runbook }
+    requireAuthority(policy, { ...admission, target }, data, inventory)
+  } else {
+    const abilities = abilitiesToStart(admission.kind, admission.overrides)
+    const rule = requirePermission(policy, { person: by }, abilities, admission.target, inventory)
+    if (decision === 'confirm' && covered.request)
+      events.push(
+        admissionEvent(run, 'run.admitted', { ...admission, by, signer, claimedBy: admission.by, rule }),
+      )
+  }
+  await authority.ledger.write(run.key, events)
+}
+
+/** Throws `InputError` unless the policy lets this person take this decision in an admitted run. */
+function requireAuthority(
+  policy: Policy,
+  admission: RunAdmitted,
+  data: DecisionChecked,
+  inventory: Inventory,
+): void {
+  const { decision, by, signer, update, harm, overrides, starts } = data
+  const { by: requester, claimedBy, standing, requirements, target } = admission
+  const approval = withRequirements(
+    { ...(harm && { harm }), ...(overrides !== undefined && { overrides }) },
+    requirements,
+  )
+  const emergency = data.emergency && { signer }
+  const why =
+    update === ''
+      ? whyNotInAdvance({ policy, by, signer, claimedBy }, approval)
+      : whyNotAllowed({ decision, by, policy, requester, claimedBy, approval, emergency })
+  if (why !== undefined) throw new InputError(why)
+  const abilities = [
+    'decide',
+    ...(overrides === undefined ? [] : ['override' as const]),
+    ...(starts ? ['run' as const] : []),
+  ] as const
+  requirePermission(
+    policy,
+    update === '' && standing ? { standing } : { person: by },
+    abilities,
+    target,
+    inventory,
+  )
+}
+
+/** The approvals of a run whose people and keys the policy still has. */
+export function validApprovals(
+  policy: Policy,
+  { admitted, decisions }: LedgerEntry,
+  inventory: Inventory,
+): readonly DecisionChecked[] {
+  return decisions.filter((one) => {
+    const { decision, by, signer, update } = one
+    if (decision !== 'approve' || admitted === undefined) return false
+    const key = signer === undefined ? undefined : own(policy.signers ?? {}, signer)
+    const isVouched = key !== undefined && (update === '' || isAmong(by, key.people ?? [by]))
+    if (signer === undefined ? policy.unsigned === 'refuse' : !isVouched) return false
+    try {
+      requireAuthority(policy, admitted, one, inventory)
+      return true
+    } catch (error) {
+      if (error instanceof InputError) return false
+      throw error
+    }
+  })
+}
+
+/** True if enough people have approved a harm. */
+export function isApproved(
+  needed: Harm,
+  { requirements }: RunAdmitted,
+  approvals: readonly DecisionChecked[],
+): boolean {
+  const covering = approvals.filter(({ harm }) => harm && covers(harm, needed))
+  const { people = 1 } = withRequirements({ harm: needed }, requirements)
+  return (
+    covering.some(({ emergency }) => emergency) ||
+    new Set(covering.map(({ by }) => personOf(by))).size >= people
+  )
+}

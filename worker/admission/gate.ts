@@ -1,0 +1,237 @@
+import { ApplicationFailure } from '@temporalio/common'
+import type { Attempt } from '../../activities/engine/execute/execute.ts'
+import type { RunAdmitted, RunBegan } from '../../audit/record/event.ts'
+import { permit, targetOf } from '../../dsl/policy/permit.ts'
+import { governs } from '../../dsl/policy/policy.ts'
+import type { ActionSpec } from '../../dsl/program/action-spec.ts'
+import { isAtLeast } from '../../dsl/program/harm.ts'
+import { identityOfLock } from '../../dsl/program/lock.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
+import type { PreviewRequest } from '../../workflows/contract/plan.ts'
+import type { ActionRequest, ElsewhereRequest, RunIdentity } from '../../workflows/contract/ports.ts'
+import type { PreflightRequest } from '../../workflows/contract/preflight.ts'
+import { leastHarm } from '../../workflows/decisions/requirements.ts'
+import { digestOfInputs } from './admit.ts'
+import { admitsRuns, type Authority, findEntry } from './authority.ts'
+import { isApproved, validApprovals } from './decisions.ts'
+import { currentExecution, readStart } from './execution.ts'
+import { digestOf, Recent } from './ledger.ts'
+import { findCallSite } from './steps.ts'
+
+interface AdmittedRun {
+  readonly key: string
+  readonly began: RunBegan
+  /** Missing for a run of `--local` that began under `quorate up`, or before admissions. */
+  readonly admitted: RunAdmitted | undefined
+}
+
+/** The actions of fleets and incidents, which are not steps of a program. */
+const inspections = new Set(['etcd.inspect', 'etcd.survey', 'cluster.inspect'])
+
+/**
+ * Checks activities before they reach a host. A client with write access to the namespace can schedule any activity with
+ * any input, so only the execution that the server names is trusted. Every method throws the failure of the activity,
+ * and passes everything unless the worker admits runs.
+ */
+export class Gate {
+  readonly #authority: Authority
+  readonly #say: (line: string) => void
+  /** By execution. The server hands out activities of open executions only, so an entry cannot become stale. */
+  readonly #runs = new Recent<AdmittedRun>()
+
+  constructor(authority: Authority, say: (line: string) => void) {
+    this.#authority = authority
+    this.#say = say
+  }
+
+  /** Returns the reader of the run's approvals, if those in the request do not count. */
+  async action(
+    { name, effect }: Pick<ActionSpec, 'name' | 'effect'>,
+    request: ActionRequest,
+  ): Promise<Pick<Attempt, 'approvals'>> {
+    const run = await this.#run(request.run)
+    if (run === undefined) return {}
+    const { key, admitted } = run
+    if (admitted?.kind === 'fleet' || admitted?.kind === 'incident') {
+      const { cluster, hash: _hash, ...others } = request.with
+      this.#require(
+        inspections.has(name) && Object.keys(others).length === 0,
+        `a ${admitted.kind} only inspects clusters`,
+      )
+      this.#requireClusters(run, [cluster])
+      return {}
+    }
+    this.#require(admitted?.kind !== 'plan' || effect === 'read', 'a plan changes nothing')
+    const { isRepair } = await this.#site(run, name, request)
+    const { ledger, policy: readPolicy, inventory } = this.#authority
+    const policy = await readPolicy()
+    if (!governs(policy) || !admitted || admitted.adoptedBy !== undefined) return {}
+    const readApprovals = async () => validApprovals(policy, await ledger.read(key), await inventory())
+    for (const { guard } of request.overrides ?? []) {
+      const isOverridden = (await readApprovals()).some(
+        ({ overrides, step }) => overrides === guard && step === request.step,
+      )
+      this.#require(
+        isOverridden && admitted.overrides.includes(guard),
+        `nobody has approved an override of "${guard}"`,
+      )
+    }
+    const from = leastHarm(admitted.requirements, isRepair)
+    return {
+      approvals: async (needed) =>
+        isAtLeast(needed.kind, from)
+          ? { from, given: isApproved(needed, admitted, await readApprovals()) ? [needed] : [] }
+          : undefined,
+    }
+  }
+
+  async preview({ action, request, unknown }: PreviewRequest): Promise<void> {
+    const run = await this.#run(request.run)
+    if (run === undefined) return
+    this.#require((run.admitted?.kind ?? 'plan') === 'plan', 'only a plan previews actions')
+    await this.#site(run, action, request, unknown)
+  }
+
+  async preflight(request: PreflightRequest): Promise<void> {
+    const run = await this.#run(request.run)
+    if (run === undefined) return
+    const { kind = 'run', digest = digestOfInputs(request) } = run.admitted ?? {}
+    const isSame = digestOf(request.program) === run.began.hash && digest === digestOfInputs(request)
+    this.#require(
+      isSame && (kind === 'run' || kind === 'plan'),
+      'its program or its inputs are not the admitted ones',
+    )
+  }
+
+  /** For activities that read clusters. `writer` is the key of the run for which one also writes to them. */
+  async clusters(clusters: readonly string[], writer?: string): Promise<void> {
+    const run = await this.#run()
+    if (run === undefined) return
+    this.#requireClusters(run, clusters)
+    this.#require(
+      writer === undefined || (writer === run.key && (run.admitted?.kind ?? 'run') === 'run'),
+      'it may only read',
+    )
+  }
+
+  /** For activities that read or write a run's part of the audit log. A request may do that too. */
+  async ownRecord(key: string | undefined): Promise<void> {
+    if (!(await this.#admits())) return
+    const entry = await findEntry(this.#authority, currentExecution())
+    this.#require(
+      entry?.began !== undefined && entry.key === key && !entry.hasEnded,
+      'no worker has begun this run',
+    )
+  }
+
+  /** Workers start this workflow themselves, so it does not matter who was first. */
+  async continuousBackup(cluster: string): Promise<void> {
+    const policy = await this.#authority.policy()
+    if (!governs(policy)) return
+    const inventory = await this.#authority.inventory()
+    const target = targetOf({ runbook: 'etcd-backup', clusters: [cluster] }, inventory)
+    const permission = permit(policy, { standing: 'continuous-backup', ability: 'run', target }, inventory)
+    if (!permission.ok) this.#require(false, permission.why.replace(/\.$/, ''))
+    this.#require(
+      currentExecution().workflowId === continuousBackupId(cluster),
+      'it is not the continuous backup',
+    )
+  }
+
+  /** Call this before a worker starts a workflow with this ID and input. */
+  async issueTicket(subject: object): Promise<void> {
+    if (await this.#admits()) await this.#authority.ledger.issueTicket(subject)
+  }
+
+  /** The activity `quorate.ticket`. */
+  async useTicket(request: ElsewhereRequest): Promise<void> {
+    if (!(await this.#admits())) return
+    const { client, ledger } = this.#authority
+    const execution = currentExecution()
+    const start = await readStart(client, execution)
+    const subject = { id: execution.workflowId, request }
+    this.#require(
+      !!start && (await ledger.useTicket(subject, execution.runId, start.atMs)),
+      'no admitted run has started it',
+    )
+  }
+
+  /** True if the run with this key may have a mark on the hosts of a cluster. Anybody can start a lock's workflow. */
+  async mayMark(key: string, cluster: string): Promise<boolean> {
+    if (!(await this.#admits())) return true
+    const { began, requested, admitted, hasEnded } = await this.#authority.ledger.read(key)
+    const isLocked = began?.cluster === cluster || began?.lock?.clusters?.includes(cluster) === true
+    return isLocked && !hasEnded && (admitted ? admitted.kind === 'run' : !requested)
+  }
+
+  async #admits(): Promise<boolean> {
+    return admitsRuns(this.#authority, await this.#authority.policy())
+  }
+
+  async #run(claimed?: RunIdentity): Promise<AdmittedRun | undefined> {
+    if (!(await this.#admits())) return undefined
+    const execution = currentExecution()
+    const run = this.#runs.get(execution.runId) ?? (await this.#find())
+    if (run.admitted) this.#runs.set(execution.runId, run)
+    if (claimed === undefined) return run
+    const { key, began } = run
+    const own = {
+      id: execution.workflowId,
+      key,
+      cluster: began.cluster,
+      lock: identityOfLock(began.lock)?.lock,
+    }
+    const { id, cluster, lock } = claimed
+    this.#require(
+      canonicalText({ id, key: claimed.key, cluster, lock }) === canonicalText(own),
+      'it names another run or cluster',
+    )
+    return run
+  }
+
+  async #find(): Promise<AdmittedRun> {
+    const {
+      key = '',
+      began,
+      requested,
+      admitted,
+      hasEnded,
+    } = (await findEntry(this.#authority, currentExecution())) ?? {}
+    if (began === undefined || hasEnded || (requested && !admitted))
+      throw this.#refusal('its run was not admitted')
+    if (admitted || !governs(await this.#authority.policy())) return { key, began, admitted }
+    const { workflowId } = currentExecution()
+    // Temporal retries this for some minutes, so that the step does not fail at once.
+    throw this.#refusal(
+      `its run began before the policy had "allow". To go on: quorate policy adopt ${workflowId}`,
+      true,
+    )
+  }
+
+  async #site({ began }: AdmittedRun, action: string, request: ActionRequest, unknown?: readonly string[]) {
+    const site = findCallSite(await this.#authority.ledger.program(began), action, request, unknown)
+    if (site === undefined)
+      throw this.#refusal('its action or its inputs are not those of a step of the admitted program')
+    return site
+  }
+
+  #requireClusters({ admitted }: AdmittedRun, clusters: readonly unknown[]): void {
+    const isOwn = (name: unknown): boolean => admitted?.target.clusters.some((one) => one === name) ?? true
+    this.#require(clusters.every(isOwn), 'its run was admitted for other clusters')
+  }
+
+  #require(holds: boolean, why: string): void {
+    if (!holds) throw this.#refusal(why)
+  }
+
+  #refusal(why: string, mayPass = false): ApplicationFailure {
+    this.#say(`Refused an activity of ${JSON.stringify(currentExecution().workflowId)}: ${why}`)
+    return ApplicationFailure.create({
+      message: `The worker refused this activity: ${why}`,
+      type: 'NotAdmitted',
+      nonRetryable: !mayPass,
+      details: [{ kind: 'refused' }],
+    })
+  }
+}

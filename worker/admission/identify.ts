@@ -1,0 +1,202 @@
+import { activityInfo } from '@temporalio/activity'
+import { z } from 'zod'
+import { InputError } from '../../activities/common/failure.ts'
+import type { RunAdmitted } from '../../audit/record/event.ts'
+import { type Alert, requesterOf } from '../../dsl/alerts/alert.ts'
+import { canonicalName } from '../../dsl/policy/person.ts'
+import { governs, type Policy } from '../../dsl/policy/policy.ts'
+import type { Standing } from '../../dsl/policy/rules.ts'
+import {
+  alertSender,
+  alertStatement,
+  scheduleRequester,
+  type Signature,
+  startStatement,
+  type StartProof,
+} from '../../dsl/policy/signed.ts'
+import type { Json } from '../../dsl/program/program.ts'
+import type { LoadRequest } from '../../workflows/contract/run-api.ts'
+import { isSignedWith, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
+import { isSignature } from '../../workflows/decisions/update-argument.ts'
+import { admitsRuns, type Authority, findEntry } from './authority.ts'
+import { currentExecution, type ExecutionStart, readStart } from './execution.ts'
+import type { LedgerEntry } from './ledger.ts'
+import { isDue } from './schedule-times.ts'
+
+/** The origin of a start, as far as a worker can prove it. */
+export interface Starter {
+  readonly kind: RunAdmitted['kind']
+  readonly policy: Policy | undefined
+  readonly by: string
+  /** The signer who vouches for `by`. */
+  readonly signer?: string | undefined
+  /** Set if no person starts the run. A schedule has its creator as `person`. */
+  readonly standing?: Standing
+  readonly person?: string
+  readonly overrides: readonly string[]
+  /** The policy demands a verified identity, and the start has none. */
+  readonly isRequest?: true
+  /** The admitted fleet or incident that starts the run. */
+  readonly parent?: LedgerEntry & { readonly admitted: RunAdmitted }
+}
+
+type Asked = Pick<LoadRequest, 'run' | 'runbook' | 'inputs' | 'by' | 'overrides' | 'proof'>
+
+/** Finds out who starts a run, a plan or a fleet. Throws `InputError` for a start that a worker must not admit. */
+export async function identify(
+  authority: Authority,
+  policy: Policy | undefined,
+  asked: Asked,
+  isFleet = false,
+): Promise<Starter> {
+  const kind = isFleet ? 'fleet' : activityInfo().workflowType === 'quoratePlan' ? 'plan' : 'run'
+  const overrides = asked.overrides === true ? ['unknown'] : (asked.overrides ?? [])
+  const admits = admitsRuns(authority, policy)
+  const named = (by: string) => ({ kind, policy, overrides, by: canonicalName(by, policy?.aliases) }) as const
+  if (!admits && policy?.signers === undefined && asked.by !== undefined) return named(asked.by)
+  const start = await readOwnStart(authority, asked.run, admits)
+  const claimed = named(asked.by ?? (start.identity || 'someone'))
+  const parent = admits && start.parent ? await findEntry(authority, start.parent) : undefined
+  if (parent?.admitted && !parent.hasEnded && ['fleet', 'incident'].includes(parent.admitted.kind))
+    return { ...claimed, parent: { ...parent, admitted: parent.admitted } }
+  const proof = proofSchema.safeParse(asked.proof).data ?? {}
+  const { id, key } = asked.run
+  if (admits && proof.ticket && kind === 'run' && overrides.length === 0)
+    if (await authority.ledger.useTicket(ticketOf(id, asked.runbook, asked.inputs), key, start.atMs))
+      return { ...claimed, by: 'continuous backup', signer: 'worker', standing: 'continuous-backup' }
+  const { schedule } = proof
+  const starter: Starter = schedule
+    ? { ...claimed, by: scheduleRequester(schedule), standing: 'schedule', person: named(schedule.by).by }
+    : { ...claimed, person: claimed.by }
+  const why = await whyUnsigned(authority, { ...asked, kind, overrides, proof }, policy, start)
+  if (why === undefined) return { ...starter, signer: proof.signature?.signer }
+  if (!governs(policy) || policy.signers === undefined) return starter
+  // A person can trigger a schedule at any time. That is a request like any other.
+  if (proof.signature && !schedule) throw new InputError(`${why} Nothing was touched.`)
+  if (policy.unsigned === 'accept') return starter
+  if (kind !== 'plan') return { ...claimed, isRequest: true }
+  throw new InputError(
+    'The policy accepts only signed plans. Use the chat room, or `quorate plan` with QUORATE_KEY set to your key. Nothing was touched.',
+  )
+}
+
+/** The subject of the ticket with which a worker starts a run. */
+export const ticketOf = (id: string, runbook: string, inputs: Json): object => ({ id, runbook, inputs })
+
+const signatureSchema = z.custom<Signature>(isSignature).optional()
+
+const proofSchema = z.object({
+  signature: signatureSchema,
+  owner: signatureSchema,
+  ticket: z.literal(true).optional(),
+  schedule: z
+    .object({
+      name: z.string(),
+      by: z.string(),
+      everyMs: z.number().optional(),
+      cron: z.array(z.string()).optional(),
+    })
+    .optional(),
+})
+
+/** A worker admits only the first execution of the workflow that asks. */
+async function readOwnStart(
+  { client }: Authority,
+  run: Asked['run'],
+  admits: boolean,
+): Promise<ExecutionStart> {
+  const execution = admits ? currentExecution() : { workflowId: run.id, runId: run.key }
+  const isOwn = execution.workflowId === run.id && execution.runId === run.key && run.key !== ''
+  const start = isOwn ? await readStart(client, execution) : undefined
+  if (start && (!admits || (start.key === run.key && !start.repeats))) return start
+  throw new InputError(
+    'A reset or a retry of a workflow is not admitted. Start a new run. Nothing was touched.',
+  )
+}
+
+/** Says why a start has no valid signature of the policy. Throws `InputError` if it lacks that of the owner. */
+async function whyUnsigned(
+  { audience, owner, ledger }: Authority,
+  asked: Pick<Asked, 'run' | 'runbook' | 'inputs' | 'by'> & {
+    kind: 'run' | 'plan' | 'fleet'
+    overrides: readonly string[]
+    proof: StartProof
+  },
+  policy: Policy | undefined,
+  { atMs }: ExecutionStart,
+): Promise<string | undefined> {
+  const { run, runbook, inputs, kind, overrides: override, proof } = asked
+  const { schedule, signature } = proof
+  const by = schedule?.by ?? asked.by ?? ''
+  const statement = startStatement(audience, {
+    id: schedule?.name ?? run.id,
+    kind,
+    runbook,
+    inputs,
+    by,
+    override,
+    schedule,
+  })
+  const whyUsed = async (signed: Signature): Promise<string | undefined> => {
+    const late = schedule ? undefined : whyNotFresh('start', signed, atMs)
+    if (schedule && !isDue(schedule, run.id, atMs)) return 'The schedule is not due now.'
+    const isFirst = late === undefined && (await ledger.claim({ signed: signed.value, id: run.id }, run.key))
+    return isFirst ? undefined : (late ?? 'The signature of this start was used before.')
+  }
+  if (
+    owner !== undefined &&
+    !(
+      proof.owner &&
+      isSignedWith({ key: owner }, statement, proof.owner) &&
+      (await whyUsed(proof.owner)) === undefined
+    )
+  )
+    throw new InputError(
+      'This server belongs to a `quorate` command with --local. Only its user can start runs, with --local. Nothing was touched.',
+    )
+  if (signature === undefined || policy?.signers === undefined) return 'The start is not signed.'
+  const why = whyNotSigned(policy, { what: 'start', statement, by }, signature)
+  // Without rules, a signature only verifies a name, and an audit log that is down refuses no start.
+  return (
+    why ??
+    whyUsed(signature).catch((error: Error) => (governs(policy) ? Promise.reject(error) : error.message))
+  )
+}
+
+/** An alert may wait a day for the incident before it. */
+const alertLastsMs = 2 * 24 * 60 * 60_000
+
+/** Checks that the receiver has signed one of an incident's alerts, if the policy demands that. Throws `InputError`. */
+export async function identifyAlerts(
+  authority: Authority,
+  policy: Policy | undefined,
+  {
+    run,
+    cluster,
+    alerts,
+  }: { readonly run: Asked['run']; readonly cluster: string; readonly alerts: readonly Alert[] },
+): Promise<Starter> {
+  const starter = {
+    kind: 'incident',
+    policy,
+    by: requesterOf(alerts),
+    standing: 'alert',
+    overrides: [],
+  } as const
+  if (!admitsRuns(authority, policy)) return starter
+  if (authority.owner !== undefined) throw new InputError('The servers of --local take no alerts.')
+  const { atMs } = await readOwnStart(authority, run, true)
+  for (const alert of alerts) {
+    const { signature } = alert
+    if (!isSignature(signature) || atMs - signature.atMs > alertLastsMs) continue
+    const statement = alertStatement(authority.audience, cluster, alert)
+    if (whyNotSigned(policy ?? {}, { what: 'alert', statement, by: alertSender }, signature) !== undefined)
+      continue
+    if (await authority.ledger.claim({ signed: signature.value }, run.key))
+      return { ...starter, by: requesterOf([alert]), signer: signature.signer }
+  }
+  if (policy?.unsigned !== 'refuse') return starter
+  throw new InputError(
+    `The ${starter.by} gets no diagnosis, because it has no valid signature. Set QUORATE_KEY and QUORATE_SIGNER for \`quorate alerts\` (docs/permissions.md).`,
+  )
+}

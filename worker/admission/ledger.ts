@@ -1,0 +1,132 @@
+import type { RecordPort } from '../../activities/engine/action/record.ts'
+import type { Archive } from '../../audit/record/archive.ts'
+import { sha256 } from '../../audit/record/chain.ts'
+import type { DecisionChecked, NewEvent, RunAdmitted, RunBegan } from '../../audit/record/event.ts'
+import { programText } from '../../audit/record/from-run.ts'
+import { parseStored } from '../../audit/record/sql.ts'
+import { StoreError } from '../../audit/record/store.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+
+/** The facts about one run that only workers can have written. */
+export interface LedgerEntry {
+  readonly key: string
+  readonly began: RunBegan | undefined
+  readonly requested: RunAdmitted | undefined
+  readonly admitted: RunAdmitted | undefined
+  readonly decisions: readonly DecisionChecked[]
+  readonly hasEnded: boolean
+}
+
+export const digestOf = (value: object): string => sha256(canonicalText(value))
+
+/** A map that forgets its oldest entries. */
+export class Recent<Value> extends Map<string, Value> {
+  override set(key: string, value: Value): this {
+    this.delete(key)
+    if (this.size >= 1000) this.delete(this.keys().next().value ?? '')
+    return super.set(key, value)
+  }
+}
+
+const names = ['run.began', 'run.requested', 'run.admitted', 'decision.checked', 'run.ended'] as const
+const ticketLastsMs = 5 * 60_000
+
+/**
+ * Keeps admissions in the audit log. With `breakGlass`, a worker whose audit log is down goes on with what it has in
+ * memory. Otherwise every method throws `StoreError` then.
+ */
+export class Ledger {
+  readonly #record: { readonly port: RecordPort; archive(): Promise<Archive> }
+  readonly #breakGlass: boolean
+  readonly #events = new Recent<ReadonlyMap<string, NewEvent>>()
+  readonly #programs = new Recent<Program>()
+  readonly #notes = new Recent<readonly string[]>()
+
+  constructor(record: { readonly port: RecordPort; archive(): Promise<Archive> }, breakGlass: boolean) {
+    this.#record = record
+    this.#breakGlass = breakGlass
+  }
+
+  async read(key: string): Promise<LedgerEntry> {
+    this.remember(key, await this.#orElse(async (store) => store.eventsNamed(key, names), []))
+    const events = [...(this.#events.get(key)?.values() ?? [])]
+    return {
+      key,
+      began: events.find((event) => event.name === 'run.began')?.data,
+      requested: events.find((event) => event.name === 'run.requested')?.data,
+      admitted: events.find((event) => event.name === 'run.admitted')?.data,
+      decisions: events.flatMap((event) => (event.name === 'decision.checked' ? [event.data] : [])),
+      hasEnded: events.some(({ name }) => name === 'run.ended'),
+    }
+  }
+
+  /** For events with only names and digests, which need no redaction. */
+  async write(key: string, events: readonly NewEvent[]): Promise<void> {
+    await this.#record.port.append(events)
+    this.remember(key, events)
+  }
+
+  /** Keeps events that are in the audit log, or are held back for it. The first event with an ID counts. */
+  remember(key: string, events: readonly NewEvent[], program?: Program): void {
+    if (program) this.#programs.set(sha256(programText({ program })), program)
+    const known = new Map(this.#events.get(key))
+    for (const event of events) if (!known.has(event.id)) known.set(event.id, event)
+    if (known.size > 0) this.#events.set(key, known)
+  }
+
+  async program({ program: digest }: RunBegan): Promise<Program> {
+    const known = this.#programs.get(digest)
+    if (known) return known
+    const store = await this.#record.archive()
+    const blob = await store.blob(digest)
+    if (blob === undefined) throw new StoreError(`The program ${digest} is missing in ${store.name}.`)
+    const program = parseStored<Program>(store.name, Buffer.from(blob).toString())
+    this.#programs.set(digest, program)
+    return program
+  }
+
+  /** True for the first run that claims something, also when it asks again. */
+  async claim(subject: object, key: string): Promise<boolean> {
+    return (await this.#note(subject, key))[0] === key
+  }
+
+  /** Permits one start of a workflow that a worker is about to make. */
+  async issueTicket(subject: object): Promise<void> {
+    await this.#note({ ticket: subject }, String(Date.now()))
+  }
+
+  /** True if a worker issued a ticket shortly before the start, and no other run has used it. */
+  async useTicket(subject: object, key: string, startedMs: number): Promise<boolean> {
+    for (const issued of await this.#note({ ticket: subject }))
+      if (
+        Math.abs(startedMs - Number(issued)) < ticketLastsMs &&
+        (await this.claim({ subject, issued }, key))
+      )
+        return true
+    return false
+  }
+
+  /** Adds a note, unless it exists, and returns all notes about the subject in the order that all workers see. */
+  async #note(subject: object, note?: string): Promise<readonly string[]> {
+    const topic = `once/${digestOf(subject)}` as const
+    const own = [...new Set([...(this.#notes.get(topic) ?? []), ...(note === undefined ? [] : [note])])]
+    if (own.length > 0) this.#notes.set(topic, own)
+    return this.#orElse(async ({ notes }) => {
+      const read = async () => (await notes.read(topic)).map(({ text }) => text)
+      const before = await read()
+      if (note === undefined || before.includes(note)) return before
+      await notes.add(topic, note)
+      return read()
+    }, own)
+  }
+
+  async #orElse<Value>(work: (store: Archive) => Promise<Value>, fromMemory: Value): Promise<Value> {
+    try {
+      return await work(await this.#record.archive())
+    } catch (error) {
+      if (this.#breakGlass && error instanceof StoreError) return fromMemory
+      throw error
+    }
+  }
+}

@@ -1,0 +1,30 @@
+import { Cron } from 'croner'
+import type { SignedSchedule } from '../../dsl/policy/signed.ts'
+
+/** Quorate's schedules catch up for an hour. */
+const latestMs = 65 * 60_000
+
+/**
+ * True if a schedule was due for this workflow shortly before it started. Temporal appends the due time to the ID
+ * (https://docs.temporal.io/schedule#action), and counts intervals from 1970 (https://docs.temporal.io/schedule#spec).
+ */
+export function isDue(
+  { name, everyMs, cron = [] }: SignedSchedule,
+  workflowId: string,
+  startedMs: number,
+): boolean {
+  const time = workflowId.startsWith(`${name}-`) ? workflowId.slice(name.length + 1) : ''
+  const dueMs = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.test(time) ? Date.parse(time) : NaN
+  if (!(startedMs >= dueMs && startedMs - dueMs < latestMs)) return false
+  if (everyMs !== undefined && Math.ceil(dueMs / everyMs) * everyMs - dueMs < 1000) return true
+  return cron.some((fields) => {
+    try {
+      return (
+        new Cron(fields, { timezone: 'UTC', domAndDow: true }).nextRun(new Date(dueMs - 1000))?.getTime() ===
+        dueMs
+      )
+    } catch {
+      return false
+    }
+  })
+}

@@ -1,0 +1,35 @@
+import type { Requirement } from '../../dsl/policy/rules.ts'
+import { type HarmKind, harmKinds, isAtLeast } from '../../dsl/program/harm.ts'
+import type { Approval, Covered } from '../contract/ports.ts'
+
+/** Adds the terms of the rules that apply to the harm of an approval. */
+export function withRequirements<Asked extends Partial<Approval>>(
+  approval: Asked,
+  requirements: readonly Requirement[] = [],
+): Asked & Pick<Approval, 'required' | 'people' | 'notRequester'> {
+  const { harm } = approval
+  const required = requirements.filter((rule) => harm && isAtLeast(harm.kind, rule.harm))
+  if (required.length === 0) return approval
+  const people = Math.max(approval.people ?? 1, ...required.map((rule) => rule.people))
+  return { ...approval, required, notRequester: true, ...(people > 1 && { people }) }
+}
+
+/**
+ * The least harm that needs an approval. An outage and data loss always do. The rules under `require` do not hold up a
+ * rollback or an `always` step, which repair what the run has done.
+ */
+export const leastHarm = (requirements: readonly Requirement[], isRepair: boolean): HarmKind =>
+  harmKinds.find(
+    (kind) => kind === 'outage' || (!isRepair && requirements.some(({ harm }) => harm === kind)),
+  ) ?? 'outage'
+
+/** The subject of a question as data. Undefined if it has none. */
+export function coveredBy({ harm, overrides, starts, request }: Covered = {}): Covered | undefined {
+  const covered = {
+    ...(harm && { harm }),
+    ...(overrides !== undefined && { overrides }),
+    ...(starts && { starts }),
+    ...(request && { request }),
+  }
+  return Object.keys(covered).length === 0 ? undefined : covered
+}

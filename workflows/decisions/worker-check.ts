@@ -1,0 +1,32 @@
+import { ActivityFailure } from '@temporalio/common'
+import { CancellationScope, scheduleActivity } from '@temporalio/workflow'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { Approval } from '../contract/ports.ts'
+import type { DecisionCheck, DecisionVerdict } from '../contract/run-api.ts'
+import { coveredBy } from './requirements.ts'
+
+/**
+ * Asks a worker whether the policy still permits a decision that the run's own policy accepts. The worker records it for
+ * the executor. Returns the reason for a refusal.
+ */
+export async function whyNotByWorker(
+  check: Omit<DecisionCheck, 'approval'>,
+  approval: Approval | undefined,
+): Promise<string | undefined> {
+  const { by, required } = approval ?? {}
+  const terms = { ...coveredBy(approval), ...(by && { by }), ...(required && { required }) }
+  const request: DecisionCheck = { ...check, ...(approval && { approval: terms }) }
+  try {
+    const { why } = await CancellationScope.nonCancellable(() =>
+      scheduleActivity<DecisionVerdict>('quorate.decision', [request], {
+        summary: `check "${check.decision}" against the policy`,
+        startToCloseTimeout: '30s',
+        retry: { initialInterval: '300ms', maximumAttempts: 4 },
+      }),
+    )
+    return why
+  } catch (error) {
+    if (!(error instanceof ActivityFailure)) throw error
+    return `The decision could not be checked against the policy: ${messageOf(error.cause)} Decide again.`
+  }
+}

@@ -1,0 +1,74 @@
+import { CancelledFailure } from '@temporalio/common'
+import { condition } from '@temporalio/workflow'
+import { identityText } from '../../dsl/policy/person.ts'
+import { shortened } from '../../dsl/util/text.ts'
+import type { Approval } from '../contract/ports.ts'
+import type { LoadedRun } from '../contract/run-api.ts'
+import { notAnswered, rejected, withheldWhileAsked } from '../interpreter/approval.ts'
+import { escaped } from '../interpreter/escaped.ts'
+import { failure } from './end-failure.ts'
+import { memoOf } from './run-memo.ts'
+import type { RunSession } from './run-session.ts'
+
+const expiresAfterMs = 24 * 60 * 60_000
+
+/**
+ * Waits until a permitted person confirms an unsigned start, and returns the run with that person as its requester.
+ * The request is question 1 of the run. Throws the failure that ends the run if nobody confirms it.
+ */
+export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Promise<LoadedRun> {
+  const approval = questionOf(loaded)
+  const summary = `start ${loaded.program.name}`
+  const refusal = 'the run has not started; reject it instead'
+  const waiting = {
+    ask: 1,
+    failure: { ...notAnswered(approval), step: 'request', summary },
+    approval,
+    offers: ['confirm', 'reject'] as const,
+    withheld: { ...withheldWhileAsked(approval), rollback: refusal, abort: refusal },
+    sinceMs: Date.now(),
+    rollingBack: false,
+    takesBack: [],
+  }
+  session.show({ phase: 'waiting', steps: [], waiting })
+  await condition(() => session.decided || session.cancelRequested, expiresAfterMs)
+  const decision = session.takeDecision()
+  session.show({ phase: 'starting', steps: [] })
+  if (decision?.kind === 'confirm') {
+    const { isRequest: _isRequest, ...run } = loaded
+    const { by, signer } = decision
+    return { ...run, by, ...(signer !== undefined && { signer }), claimedBy: loaded.by }
+  }
+  const cause = decision
+    ? rejected(approval, decision)
+    : session.cancelRequested
+      ? undefined
+      : session.expired(approval)
+  await condition(() => session.written)
+  if (cause === undefined)
+    throw new CancelledFailure('Cancelled before it was confirmed. Nothing was touched.')
+  throw failure('InputError', `The request was not confirmed: ${cause.message}. Nothing was touched.`)
+}
+
+function questionOf({ program, inputs, by, target }: LoadedRun): Approval {
+  const { override = [] } = memoOf()
+  const lines = [
+    `The request to run ${program.name} comes from ${identityText({ by })} and is not signed.`,
+    ...(target?.clusters.length ? [`Clusters: ${target.clusters.join(', ')}`] : []),
+    ...(override.length > 0 ? [`Guards that it may override: ${[override].flat().join(', ')}`] : []),
+    ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
+  ].map((line) => shortened(line, 1000))
+  const ending = 'Confirm it with your key to start the run under your name. No host is touched before that.'
+  const all = [
+    ...lines.slice(0, 60),
+    ...(lines.length > 60 ? ['… `quorate show --json` has all inputs.'] : []),
+    ending,
+  ]
+  return {
+    message: all.join('\n'),
+    markdown: all.map((line) => escaped(line, 1000)).join('  \n'),
+    request: true,
+    expiresAfterMs,
+    expiresMs: Date.now() + expiresAfterMs,
+  }
+}
