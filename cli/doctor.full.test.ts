@@ -42,6 +42,7 @@ test('goes on after each problem, says what it could not see, and makes no file'
     'workers unknown',
     'record unknown',
     'keys warning',
+    'policy warning',
     'notices unknown',
     'notices problem',
     'hosts problem',
@@ -55,7 +56,7 @@ test('goes on after each problem, says what it could not see, and makes no file'
 test('with invalid settings all else is unknown', async () => {
   const { code, states } = await doctor({ QUORATE_LOG: 'xml' })
   expect(states.filter((state) => !state.endsWith('unknown'))).toEqual(['settings problem'])
-  expect([code, states.length]).toEqual([1, 7])
+  expect([code, states.length]).toEqual([1, 8])
 })
 
 test('refuses a host that the inventory lacks', async () => {

@@ -7,6 +7,7 @@ import { proxyOption } from './temporal-proxy.ts'
 import { allowedAddresses } from '../activities/common/http/allowed.ts'
 import { createEnvironment } from '../activities/environment.ts'
 import { readRecovery } from '../audit/report/build.ts'
+import { unmatchedTerms } from '../dsl/policy/unmatched.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { packageVersion } from '../activities/common/package-root.ts'
 import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
@@ -78,6 +79,7 @@ export async function startWorker(
   const inventory = await loadInventory(configuration.inventory)
   const policy = await loadPolicy(configuration.policy)
   policyWarnings(policy).forEach(say)
+  for (const { message } of unmatchedTerms(policy, inventory)) say(`WARNING: ${message}`)
   await loadAlertRules(configuration.alerts)
   const places = secretPlaces(variables, inventory, await channelsOf(configuration))
   for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
@@ -177,7 +179,7 @@ async function serve(
     connection,
     namespace,
     taskQueue,
-    identity: workerIdentity(process.pid, hostname(), packageVersion()),
+    identity: workerIdentity(process.pid, hostname(), packageVersion(), policy !== undefined),
     workflowBundle: { codePath },
     activities: createActivities({
       ...shared,

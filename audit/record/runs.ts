@@ -48,6 +48,7 @@ const columns = [
   '(select max(m.seq) from events m where m.run = p.run) as events',
   `(select b.text from events b where b.words is not null and b.run = p.run and b.name = 'run.began'
     order by b.seq limit 1) as began`,
+  `(select a.text from events a where a.run = p.run and a.id = 'run.admitted') as admitted`,
   `(select e.text from events e where e.words is not null and e.run = p.run and e.name = 'run.ended'
     order by e.seq desc limit 1) as ended`,
   `(select s.seq from checkpoints s where s.run = p.run and s.kind = 'sealed' order by s.n desc limit 1) as sealed`,
@@ -121,15 +122,17 @@ function decodeCursor(cursor: string): readonly [string, string] {
 }
 
 function runRow({ name }: Database, row: Row): RunRow {
-  const eventIn = (column: 'began' | 'ended') =>
+  const eventIn = (column: 'began' | 'admitted' | 'ended') =>
     row[column] === null ? undefined : parseStored<AuditEvent>(name, text(row, column))
-  const [began, ended] = [eventIn('began'), eventIn('ended')]
+  const [began, admitted, ended] = [eventIn('began'), eventIn('admitted'), eventIn('ended')]
+  const { by, signer } = admitted?.name === 'run.admitted' ? admitted.data : {}
   const hold = row['hold'] === null ? undefined : parseStored<Checkpoint>(name, text(row, 'hold'))
   return {
     run: text(row, 'run'),
     workflow: text(row, 'workflow'),
     beganMs: Date.parse(text(row, 'at')),
     ...(began?.name === 'run.began' ? { began: began.data } : {}),
+    ...(by !== undefined && { requester: { by, signer } }),
     ...(ended?.name === 'run.ended' ? { ended: ended.data } : {}),
     events: number(row, 'events'),
     sealed: row['sealed'] === null ? 0 : number(row, 'sealed'),

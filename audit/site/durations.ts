@@ -117,7 +117,7 @@ function overTime(runs: readonly EndedRow[]): Content {
             <td>${run.began?.cluster ?? '–'}</td>
             <td class="w">${lasted(msOf(run))}</td>
             <td>${badge(outcomeLabel(run.ended.outcome))}</td>
-            <td>${run.began ? identityText(run.began) : '–'}</td>
+            <td>${run.began ? identityText(run.requester ?? run.began) : '–'}</td>
           </tr>`,
       ),
     ),

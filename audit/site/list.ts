@@ -100,7 +100,7 @@ function row(listed: ListedRun): Content {
       ${recovery && html`<div class="under">${recoveryInShort(recovery)}</div>`}
     </th>
     <td class="name" data-of="Cluster:">${began?.cluster ?? '–'}</td>
-    <td class="name" data-of="By:">${began ? identityText(began) : '–'}</td>
+    <td class="name" data-of="By:">${began ? identityText(listed.requester ?? began) : '–'}</td>
     <td>${badge(outcomeLabel(ended?.outcome ?? 'open'))}</td>
     <td class="w" data-of="Duration:">
       ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}

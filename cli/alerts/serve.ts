@@ -14,6 +14,7 @@ import { startReceiver } from './receiver.ts'
 import { sendAlerts } from '../../client/send-alerts.ts'
 import { loadAlertRules } from '../../worker/alert-rules.ts'
 import { ruleProblems } from './check-rules.ts'
+import { workersHavePolicy } from '../policy-advice.ts'
 import { setting } from '../setting.ts'
 
 /** Receives alerts until Ctrl-C. Throws `UsageError`. */
@@ -27,6 +28,10 @@ export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
   const log = (line: string): void => terminal.err(`${new Date().toISOString()} ${line}`)
   const rules = await keptRules(environment, log)
   return withConnection(invocation, async (connection) => {
+    if (connection.keys?.().key === undefined && (await workersHavePolicy(connection)))
+      log(
+        'Warning: QUORATE_KEY is not set. A policy with "allow" and "unsigned: refuse" refuses these alerts.',
+      )
     const receiver = await startReceiver({
       host: bareAddress(host),
       port: Number(port),

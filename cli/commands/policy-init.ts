@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { personOf } from '../../dsl/policy/person.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
@@ -41,6 +41,8 @@ take backups. The chat bot and the receiver of alerts get keys too. No file is o
     if (taken !== undefined)
       throw new UsageError(`${taken} exists. Choose another --directory. Nothing was written.`)
     const { openSigningKey } = await import('../../client/signing.ts')
+    // Only `keys/` is private. Workers may read the policy as another user.
+    mkdirSync(directory, { recursive: true })
     const signers = keys.map(({ signer, file }) => {
       const speaksFor = signer === 'chat' ? '' : `, people: ${list([signer === 'alerts' ? 'alert' : signer])}`
       return `  ${JSON.stringify(signer)}: { key: '${openSigningKey(file, signer).publicKey}'${speaksFor} }`
@@ -97,7 +99,7 @@ function starterPolicy({ operators, backups, emergency }: Team, signers: readonl
   const backupRule = `  - name: the backup team takes backups
     roles: backup-team
     may: [look, run]
-    runbooks: etcd-backup
+    runbooks: [etcd-backup, etcd-inspect]
     # clusters: [team=a]
 `
   return `# Who may start runs and decide. See docs/permissions.md. \`quorate policy check\` tests it.

@@ -4,6 +4,7 @@ import { permit, requirementsFor, targetOf, wishText, type Wish } from '../../ds
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import { abilities, standings } from '../../dsl/policy/rules.ts'
+import { unmatchedTerms } from '../../dsl/policy/unmatched.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -47,6 +48,14 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
           `The inventory has no ${kind} "${unknown}". ${suggest(unknown, Object.keys(known)) ?? ''}`,
         )
     }
+    const { loadLocalRunbooks } = await import('../files/runbook-files.ts')
+    const runbooks = (await loadLocalRunbooks(environment)).map(({ name }) => name)
+    for (const { message } of unmatchedTerms(policy, inventory))
+      terminal.err(plainLine(`Warning: ${message}`))
+    if (!runbooks.includes(runbook))
+      terminal.err(
+        plainLine(`Warning: this machine has no runbook "${runbook}". ${suggest(runbook, runbooks) ?? ''}`),
+      )
     const standing = standings.find((one) => one === who)
     const target = targetOf({ runbook, clusters, hosts }, inventory)
     const wish: Wish = {
@@ -106,6 +115,9 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
     for (const run of chosen)
       await store.append([await adoptionOf(run, whoAsks(environment), { connection, store, inventory })])
   }
+  for (const { id, began } of chosen)
+    if (began.policy === undefined)
+      terminal.err(`${id} began without a policy, so it still accepts decisions from anybody.`)
   const rows = open.map((run) => ({ id: run.id, by: run.began.by, adopted: chosen.includes(run) }))
   if (flags.on('json')) terminal.out(JSON.stringify(rows))
   else if (rows.length === 0) terminal.out('No open run needs to be adopted.')

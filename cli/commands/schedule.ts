@@ -7,6 +7,9 @@ import { exitCodes } from '../exit-codes.ts'
 import { durationOf } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
+import { governs } from '../../dsl/policy/policy.ts'
+import { readRules } from '../files/read-rules.ts'
+import { setting } from '../setting.ts'
 import { roomIn, table } from '../view/table.ts'
 
 export const schedule: Command = {
@@ -39,7 +42,27 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
     const name = flags.text('name') ?? (cluster === undefined ? runbook : `${runbook}-${cluster}`)
     return withConnection({ environment }, async (connection) => {
       const { createSchedule } = await import('../../client/schedule.ts')
-      await createSchedule(connection, { name, runbook, inputs, by: whoAsks(environment), ...times })
+      const { whyScheduleStops, workersHavePolicy } = await import('../policy-advice.ts')
+      const by = whoAsks(environment)
+      const signer = connection.keys?.().key?.signer
+      const rules =
+        setting(environment, 'QUORATE_POLICY') === undefined
+          ? undefined
+          : await readRules(environment).catch(() => undefined)
+      const why =
+        rules &&
+        governs(rules.policy) &&
+        whyScheduleStops(
+          rules.policy,
+          { runbook, cluster: cluster ?? '', by, ...(signer && { signer }) },
+          rules.inventory,
+        )
+      if (why) throw new UsageError(`The policy would stop this schedule. ${why} Nothing was created.`)
+      await createSchedule(connection, { name, runbook, inputs, by, ...times })
+      if (rules === undefined && (await workersHavePolicy(connection)))
+        terminal.err(
+          'The workers have a policy, which this command cannot read. `quorate doctor` on a worker tells whether it permits the schedule.',
+        )
       terminal.out(flags.on('json') ? JSON.stringify({ name }) : `${name}: ${runbook} ${timesText(times)}`)
       return exitCodes.done
     })

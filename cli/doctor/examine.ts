@@ -11,6 +11,7 @@ import { loadAlertRules } from '../../worker/alert-rules.ts'
 import { type Configuration, readConfiguration, settingNames } from '../../worker/configuration.ts'
 import { learnChannels, learnInventory, learnSettings } from '../../worker/known-secrets.ts'
 import { loadOwn } from '../../worker/own-actions.ts'
+import { ownRunbooks, readRunbooks } from '../../worker/runbooks.ts'
 import { loadPolicy } from '../../worker/policy.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -83,7 +84,16 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       () => undefined,
     )
     if (rules)
-      findings.push(...checkPolicy(rules.policy, rules.inventory, configuration.alerts !== undefined))
+      await add('policy', async () => {
+        const runbooks = await readRunbooks([
+          ownRunbooks(),
+          ...configuration.runbooks.filter((path) => existsSync(path)),
+        ])
+        return checkPolicy(rules.policy, rules.inventory, {
+          hasAlerts: configuration.alerts !== undefined,
+          runbooks: runbooks.map(({ name }) => name),
+        })
+      })
     const withTemporal = async (connection: TemporalConnection): Promise<true> => {
       const found = await checkTemporal(connection)
       findings.push(...found)

@@ -1,8 +1,11 @@
-import type { TemporalConnection } from '../../client/connection.ts'
+import { unmatchedTerms } from '../../dsl/policy/unmatched.ts'
+import { hasPolicy } from '../../dsl/util/worker-identity.ts'
+import { whyScheduleStops } from '../policy-advice.ts'
+import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
 import { listSchedules } from '../../client/schedule.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { permit, type Subject, targetOf } from '../../dsl/policy/permit.ts'
-import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
+import { isAmong } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { continuousClusters } from '../../worker/continuous-backup.ts'
@@ -16,7 +19,7 @@ const { ok, warning, problem } = findingsOf('policy')
 export function checkPolicy(
   policy: Policy | undefined,
   inventory: Inventory,
-  hasAlerts: boolean,
+  { hasAlerts, runbooks }: { readonly hasAlerts: boolean; readonly runbooks: readonly string[] },
 ): readonly DoctorFinding[] {
   const found = (is: boolean, finding: DoctorFinding) => (is ? [finding] : [])
   const starter = '`quorate policy init` writes a policy that closes this (docs/permissions.md).'
@@ -36,11 +39,18 @@ export function checkPolicy(
   const isSigned = policy?.unsigned === 'refuse'
   return [
     governs(policy)
-      ? ok(`Workers execute only admitted runs. Rules under "allow": ${policy.allow.length}.`)
+      ? ok(
+          `Workers with this policy execute only admitted runs. Rules under "allow": ${policy.allow.length}.`,
+        )
       : warning(
           `Everybody who can write to the Temporal namespace can start any runbook on any cluster, and act as root on the hosts.`,
           starter,
         ),
+    ...unmatchedTerms(policy, inventory, runbooks).map(({ message, permitsMore }) =>
+      permitsMore
+        ? problem(`${message} The rule does not protect what it seems to.`, 'Correct or remove that term.')
+        : warning(message, 'Correct or remove that term.'),
+    ),
     ...found(
       policy !== undefined && !isSigned,
       warning(
@@ -96,27 +106,34 @@ export async function checkStarts(
   connection: TemporalConnection,
   environment: NodeJS.ProcessEnv,
 ): Promise<readonly DoctorFinding[]> {
-  const schedules = (await listSchedules(connection)).filter(({ runbook, cluster, by = '', signer }) => {
-    const subjects = [{ standing: 'schedule' }, { person: canonicalName(by, policy?.aliases) }] as const
-    const isSigned = policy?.unsigned !== 'refuse' || Object.hasOwn(policy.signers ?? {}, signer ?? '')
-    return (
-      !isSigned ||
-      cluster === undefined ||
-      !subjects.every((subject) => isPermitted(policy, subject, runbook, cluster, inventory))
-    )
+  const schedules = (await listSchedules(connection)).flatMap((schedule) => {
+    const why = governs(policy)
+      ? whyScheduleStops(policy, schedule, inventory)
+      : 'It will need a signature and a rule with "standing: schedule".'
+    return why === undefined
+      ? []
+      : [
+          stops(
+            policy,
+            `the schedule ${schedule.name}`,
+            `${why} Correct the policy, or create the schedule again.`,
+          ),
+        ]
   })
+  const unruled =
+    policy === undefined ? [] : (await freshPollers(connection)).filter((identity) => !hasPolicy(identity))
   const open =
     policy === undefined
       ? []
       : await withRecord({ environment }, (store) => findUnadmitted(connection, store))
   return [
-    ...schedules.map(({ name }) =>
-      stops(
-        policy,
-        `the schedule ${name}`,
-        'It needs a rule with "standing: schedule". Create it again with `quorate schedule`, as a person who may run it, with QUORATE_KEY set.',
+    ...unruled.map((identity) =>
+      (governs(policy) ? problem : warning)(
+        `The worker ${identity} does not say that it has a policy. It may execute any run for anybody.`,
+        'Restart it with QUORATE_POLICY. A stopped worker stays in this list for 75 s.',
       ),
     ),
+    ...schedules,
     ...open.map(({ id }) => stops(policy, `the open run ${id}`, 'Adopt it with `quorate policy adopt`.')),
   ]
 }

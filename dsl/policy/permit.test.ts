@@ -3,6 +3,7 @@ import { fc } from '../../test/support/properties.ts'
 import { permit, requirementsFor, type RuledInventory, targetOf, type Wish } from './permit.ts'
 import { canonicalName, identityText } from './person.ts'
 import { governs, readPolicy } from './policy.ts'
+import { unmatchedTerms } from './unmatched.ts'
 import { abilities, type Grant, standings } from './rules.ts'
 
 const inventory: RuledInventory = {
@@ -62,6 +63,16 @@ test.each<[string, Wish['ability'], string, readonly string[], readonly string[]
   )
 })
 
+test('a misspelt term is found, and it is told whether the mistake permits more', () => {
+  const allow = [
+    { name: 'a', may: [], runbooks: ['etcd-bakup', 'etcd-*'], clusters: ['prod', '!prdo'], hosts: ['web'] },
+  ]
+  const require = [{ name: 'r', harm: 'change' as const, people: 1, clusters: ['env=prd'] }]
+  const found = unmatchedTerms({ ...policy, allow, require }, inventory, ['etcd-backup'])
+  expect(found.map(({ permitsMore }) => permitsMore)).toEqual([false, true, true])
+  expect(found[2]?.message).toBe('In the rule "r" of the policy, "env=prd" matches none of the clusters.')
+})
+
 test('a refusal says what is allowed', () => {
   const wish = {
     person: 'bob',
@@ -88,6 +99,7 @@ test('a requirement applies if one cluster of the run is selected', () => {
 
 test.each([
   ['allow: [{ name: a, roles: nobody, may: run }]', 'no role "nobody"'],
+  ['allow: [{ name: a, roles: a, may: [look, start] }]', 'look, plan, run, decide, override'],
   ['allow: [{ name: a, may: run }]', 'needs "roles" or "standing"'],
   ["allow: []\nchat: { a: { clusters: '*', may: [look] } }", 'applies to chat rooms too'],
   ['emergency: a', 'needs personal keys'],

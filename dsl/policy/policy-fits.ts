@@ -1,6 +1,9 @@
 import { listed } from '../util/near.ts'
-import { isUnnamed, personOf } from './person.ts'
-import type { Policy } from './policy.ts'
+import { isAmong, isSamePerson, isUnnamed, personOf } from './person.ts'
+import { permit, type RuledInventory, type RunTarget } from './permit.ts'
+import { governs, type Policy } from './policy.ts'
+import type { Requirement } from './rules.ts'
+import { type HarmKind, harmKinds, isAtLeast } from '../program/harm.ts'
 import { everyStep } from '../program/every-step.ts'
 import { runOptionsKey } from '../program/run-options.ts'
 import type { Program } from '../program/program.ts'
@@ -32,6 +35,65 @@ export function unanswerable(
     const excluded = notRequester ? `, not counting ${requester}, who starts the run` : ''
     return [`Step "${key}" needs ${wanted}, but ${who} has it${excluded}. Add people to the role.`]
   })
+}
+
+/** True if a program has a step that may do this harm, or that asks for its approval. */
+export function mayCause({ actions, steps }: Program, harm: HarmKind): boolean {
+  const done = Object.values(actions).flatMap(({ effect }): readonly HarmKind[] =>
+    effect === 'read' ? [] : [effect === 'disrupt' ? 'disruption' : 'change'],
+  )
+  const covered = everyStep(steps).flatMap((step) => {
+    const kind =
+      step.kind === 'approve' && step.covers?.kind === 'map' ? step.covers.entries['kind'] : undefined
+    return harmKinds.filter((one) => kind?.kind === 'literal' && kind.value === one)
+  })
+  return [...done, ...covered].some((kind) => isAtLeast(kind, harm))
+}
+
+/** Explains which questions and requirements of a run too few people have the permission to answer. */
+export function unanswerableByRules(
+  policy: Policy,
+  {
+    program,
+    by: requester,
+    requirements = [],
+  }: { readonly program: Program; readonly by: string; readonly requirements?: readonly Requirement[] },
+  target: RunTarget,
+  inventory: RuledInventory,
+): readonly string[] {
+  const peopleOf = (roles: readonly string[]) => roles.flatMap((role) => policy.roles[role] ?? [])
+  const deciders = (roles: readonly string[]) =>
+    peopleOf(roles).filter(
+      (person) => !governs(policy) || permit(policy, { person, ability: 'decide', target }, inventory).ok,
+    )
+  const questions = everyStep(program.steps).flatMap((step) =>
+    isQuestion(step) && step.by && deciders(step.by).length === 0
+      ? [
+          `Step "${step.key}" needs the role ${listed(step.by)}, but no rule under "allow" lets that role decide on this run.`,
+        ]
+      : [],
+  )
+  const unmet = requirements.flatMap(({ name, harm, people, roles = policy.decisions.approve }) => {
+    // Without roles and rules, anybody may approve.
+    if (
+      (roles === undefined && !governs(policy)) ||
+      !mayCause(program, harm) ||
+      deciders(policy.emergency ?? []).length > 0
+    )
+      return []
+    const able = deciders(roles ?? Object.keys(policy.roles)).filter(
+      (person) =>
+        !isSamePerson(person, requester) &&
+        isAmong(person, peopleOf(policy.decisions.approve ?? Object.keys(policy.roles))),
+    )
+    const count = new Set(able.map(personOf)).size
+    return count >= people
+      ? []
+      : [
+          `The rule "${name}" requires ${people} ${people === 1 ? 'approver' : 'approvers'} besides ${requester}, but ${count === 0 ? 'nobody' : `only ${listed([...new Set(able)])}`} may approve this run. Add people to the policy, or name a role under "emergency".`,
+        ]
+  })
+  return [...questions, ...unmet]
 }
 
 export const needsName = (what: string): string =>

@@ -43,11 +43,14 @@ export const roleName = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/, {
   error: 'A role must start with a letter and contain only letters, digits, "_" and "-".',
 })
 
-export const oneOrMore = <Item extends z.ZodType<string>>(item: Item) =>
-  z.union([item, z.array(item).min(1).max(1000)])
+export const oneOrMore = <Item extends z.ZodType<string>>(item: Item, error?: string) =>
+  z.union([item, z.array(item).min(1).max(1000)], error)
 
-const list = <Name extends string>(item: z.ZodType<Name>) =>
-  oneOrMore(item).transform((given): readonly Name[] => (Array.isArray(given) ? given : [given]))
+const list = <Name extends string>(item: z.ZodType<Name>, error?: string) =>
+  oneOrMore(item, error).transform((given): readonly Name[] => (Array.isArray(given) ? given : [given]))
+
+const someOf = <Name extends string>(names: readonly [Name, ...Name[]]) =>
+  list(z.enum(names), `Write one of ${names.join(', ')}, or a list of them.`)
 
 const pattern = (example: string) =>
   z.string().regex(/^[A-Za-z0-9._*-]+$/, {
@@ -73,8 +76,8 @@ export const grantSchema = z
   .strictObject({
     ...scope,
     roles: list(roleName).describe('The roles that get the permissions.').optional(),
-    standing: list(z.enum(standings)).describe('The starts without a person that get them.').optional(),
-    may: list(z.enum(abilities)).describe(
+    standing: someOf(standings).describe('The starts without a person that get them.').optional(),
+    may: someOf(abilities).describe(
       '`look` at runs, `plan` and `run` runbooks, `decide` about runs, `override` guards.',
     ),
   })

@@ -235,7 +235,7 @@ test('a run records all decisions about it, the refused ones too', async () => {
   )
   expect(recorded).toEqual(entries)
   const text = (await quorate('bob', 'show', id)).out
-  expect(text).toMatch(/Decisions\n.*refused: approve "leave it down" by bob \(cli, sent by/)
+  expect(text).toMatch(/Decisions\n.*refused: approve "leave it down" by bob \(unverified\),\s+through\s+cli/)
   expect(text.replace(/\s+/g, ' ')).toMatch(
     /rollback "leave it down" by ada \(cli, sent by [^)]+\): not today/,
   )
@@ -412,7 +412,7 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   expect((await signing('grace', 'approve', id)).out).toMatch(/^Accepted: approve/)
   await handle.result()
   const shown = (await quorate('bob', 'show', id)).out.replaceAll(/\s+/g, ' ')
-  expect(shown).toMatch(/ approve "[^"]+" by grace \(cli, sent by [^)]+, signed by grace\)/)
+  expect(shown).toMatch(/ approve "[^"]+" by grace \(verified\), through cli, sent by \S+, signed by grace/)
   expect(shown).toMatch(/refused: approve "[^"]+" by grace \(temporal, sent by [^,)]+\)/)
   const decided = ofName(await recordedEvents(recordOf(world), id), 'person.decided')
   expect(decided.map(({ data }) => data.entry)).toMatchObject([

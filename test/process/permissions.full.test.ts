@@ -300,6 +300,34 @@ describe('a client with write access and no permission', () => {
     )
   })
 
+  test('cannot confirm its own request, nor load a second runbook into it', async () => {
+    const { client } = world.connection
+    const own = await client.workflow.start('anything', { taskQueue: 'stranger', workflowId: 'twice' })
+    const run = { id: 'twice', key: own.firstExecutionRunId, runbook: 'touch', hash: '', ...demo }
+    const load = (runbook: string): ActivityCall => [
+      'quorate.load',
+      { run, runbook, inputs: demo, by: 'ada' },
+    ]
+    const confirm = {
+      run,
+      decision: 'confirm',
+      update: '',
+      argument: { by: 'ada' },
+      approval: { request: true },
+      policy: {},
+    }
+    const ends: string[] = []
+    for (const call of [
+      load('touch'),
+      load('etcd-inspect'),
+      ['quorate.decision', confirm] as const,
+      readCall(run),
+    ])
+      ends.push(...(await (await scheduleAsWorker(world.connection, 'stranger', 'twice', [call]))()))
+    expect(ends).toEqual(['completed', 'InputError', 'completed', 'NotAdmitted'])
+    await own.terminate()
+  })
+
   test('cannot use the signature of a start again, nor reset its run', async () => {
     const first = await start('ada', 'etcd-inspect')
     await first.result()
@@ -368,10 +396,15 @@ test('a request starts when a permitted person confirms it, and every answer nam
   for (const [by, signer] of [
     ['ada', 'ada'],
     ['alovelace@bastion', 'chat'],
-    ['grace', 'grace'],
   ] as const)
     await expect(answer(run, by, 'approve', {}, signer)).rejects.toThrow('another person has to approve')
   await expect(answer(run, 'bob')).rejects.toThrow('bob may not decide')
+  const alias = await quorateProcess(['approve', run.id, '--ask', '2'], {
+    ...world.environment,
+    QUORATE_BY: 'alovelace',
+    QUORATE_KEY: keyFile('ada'),
+  })
+  expect(alias.err).toContain('ada started this run')
   await cancelRun(as('ada'), run.id, 'ada')
   expect((await reportOf(run))?.answer).toMatchObject({
     by: 'ada',
@@ -386,6 +419,16 @@ test('the engine asks once for a disruption that the runbook does not ask for, a
   expect((await planRun(as('ada'), { runbook: 'etcd-rolling-restart', inputs, by: 'ada' })).warnings).toEqual(
     [expect.stringContaining('a second operator approves')],
   )
+  writeFileSync(
+    policyFile,
+    starter
+      .replace('emergency: emergency', '')
+      .replace('harm: disruption', 'harm: disruption\n    people: 2'),
+  )
+  expect(await failureMessage(await start('ada', 'etcd-rolling-restart', inputs))).toContain(
+    'but only grace may approve',
+  )
+  writeFileSync(policyFile, starter)
   const run = await start('ada', 'etcd-rolling-restart', inputs)
   expect(await waitingOf(run)).toMatchObject({ covers: { harm: { ...demo, kind: 'disruption' } } })
   writeFileSync(policyFile, starter.replace(/^ {2}"grace": .*\n/m, ''))
@@ -409,6 +452,10 @@ test('a fleet, a schedule and the continuous backup run by inheritance and stand
     { data: { by: 'ada', signer: 'ada', rule: 'operators' } },
   ])
 
+  expect(await quorate('bob', 'schedule', 'etcd-inspect', '-c', 'demo', '--every', '1h')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('A schedule may not run etcd-inspect'),
+  })
   await createSchedule(as('bob'), {
     name: 'nightly',
     runbook: 'etcd-backup',

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { defaultPayloadConverter } from '@temporalio/common'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { until } from './until.ts'
@@ -17,6 +18,7 @@ export async function scheduleAsWorker(
   calls: readonly ActivityCall[],
 ): Promise<() => Promise<readonly string[]>> {
   const service = client.workflowService
+  const batch = randomUUID()
   const poll = () =>
     client.withDeadline(Date.now() + 70_000, () =>
       service.pollWorkflowTaskQueue({ namespace, taskQueue: { name: queue }, identity: 'stranger' }),
@@ -29,7 +31,7 @@ export async function scheduleAsWorker(
     commands: calls.map(([name, input], at) => ({
       commandType: 1,
       scheduleActivityTaskCommandAttributes: {
-        activityId: `stranger-${at}`,
+        activityId: `${batch}-${at}`,
         activityType: { name },
         taskQueue: { name: 'quorate' },
         input: { payloads: [defaultPayloadConverter.toPayload(input)] },
@@ -44,7 +46,7 @@ export async function scheduleAsWorker(
       const events = (await client.workflow.getHandle(workflowId).fetchHistory()).events ?? []
       ends = calls.map((_, at) => {
         const scheduled = events.find(
-          (event) => event.activityTaskScheduledEventAttributes?.activityId === `stranger-${at}`,
+          (event) => event.activityTaskScheduledEventAttributes?.activityId === `${batch}-${at}`,
         )
         const isOwn = (end?: { scheduledEventId?: unknown } | null) =>
           String(end?.scheduledEventId) === String(scheduled?.eventId)

@@ -3,6 +3,7 @@ import type { DecisionChecked, NewEvent, RunAdmitted } from '../../audit/record/
 import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
+import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
@@ -31,15 +32,42 @@ export interface Admission {
 
 /** Checks a start against the policy. Throws `InputError` if it is not permitted. */
 export async function admit(authority: Authority, candidate: Candidate): Promise<Admission> {
-  const { run, loaded, target, inventory } = candidate
-  const { policy, kind, overrides, isRequest } = candidate.starter
+  const { loaded, target, inventory } = candidate
+  const { policy, isRequest } = candidate.starter
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
   const checked: LoadedRun = {
     ...loaded,
     ...(policy && { requirements }),
     ...(governs(policy) && { target }),
   }
-  if (!admitsRuns(authority, policy)) return { loaded: checked, events: [] }
+  const admission = admitsRuns(authority, policy)
+    ? await admitStart(authority, candidate, checked)
+    : { loaded: checked, events: [] }
+  // The requester of a request is not known yet.
+  const stuck = policy && !isRequest ? unanswerableByRules(policy, admission.loaded, target, inventory) : []
+  if (stuck.length > 0) throw new InputError(`${stuck.join('\n')}\nNothing was touched.`)
+  return admission
+}
+
+async function admitStart(
+  authority: Authority,
+  candidate: Candidate,
+  checked: LoadedRun,
+): Promise<Admission> {
+  const { run, loaded, target } = candidate
+  const { kind, overrides, isRequest } = candidate.starter
+  const { requirements = [] } = checked
+  // A workflow can ask twice. The audit log keeps the first beginning, and that must not get the second admission.
+  const start = digestOf({
+    kind,
+    target,
+    overrides,
+    given: candidate.given,
+    by: candidate.starter.by,
+    isRequest,
+  })
+  if (!(await authority.ledger.claim({ startOf: run.key }, start)))
+    throw new InputError('This workflow has asked for another start before. Nothing was touched.')
   try {
     const { approval, ...origin } = candidate.starter.parent
       ? await inherited(authority, candidate)
@@ -52,13 +80,12 @@ export async function admit(authority: Authority, candidate: Candidate): Promise
       requirements,
       digest: digestOfInputs(loaded),
     }
-    const { by, signer, claimedBy } = data
+    const { by, signer } = data
     return {
       loaded: {
         ...checked,
         by,
         ...(signer !== undefined && { signer }),
-        ...(claimedBy !== undefined && { claimedBy }),
         ...(isRequest && { isRequest }),
       },
       events: [

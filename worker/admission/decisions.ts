@@ -30,8 +30,12 @@ export async function checkDecision(
   const policy = governs(current) ? current : withCurrentPeople(check.policy, current)
   const signature =
     update === '' ? undefined : checkSignature({ run, decision, update, argument, policy, nowMs: Date.now() })
-  if (signature?.ok === false)
-    return { why: `The policy has changed since this run started. ${signature.why}` }
+  if (signature?.ok === false) {
+    const named = argument.signature?.signer
+    return {
+      why: `The policy has changed since this run started. ${named === undefined ? signature.why : `It no longer accepts this signature of "${named}".`}`,
+    }
+  }
   const { comment, by: name } = authorOf(argument)
   const by = canonicalName(name, policy.aliases)
   const signer = signature?.signer
@@ -80,6 +84,9 @@ async function recordDecision(
     throw new InputError(
       `A signed "${decision}" needs the fields "step" and "covers" of the run's status. Upgrade the client.`,
     )
+  // An approval in advance has no signature of its own. It rests on that of an admitted start.
+  if (update === '' && (!entry.admitted || decision !== 'approve' || argument.emergency || covered.starts))
+    throw new InputError('Only the requester of an admitted run can approve in advance.')
   const { by, signer } = update === '' ? admission : person
   const { harm, overrides, starts }: Covered = decision === 'approve' ? covered : {}
   const data: DecisionChecked = {
@@ -116,7 +123,7 @@ function requireAuthority(
   inventory: Inventory,
 ): void {
   const { decision, by, signer, update, harm, overrides, starts } = data
-  const { by: requester, claimedBy, standing, requirements, target } = admission
+  const { by: requester, standing, requirements, target } = admission
   const approval = withRequirements(
     { ...(harm && { harm }), ...(overrides !== undefined && { overrides }) },
     requirements,
@@ -124,8 +131,8 @@ function requireAuthority(
   const emergency = data.emergency && { signer }
   const why =
     update === ''
-      ? whyNotInAdvance({ policy, by, signer, claimedBy }, approval)
-      : whyNotAllowed({ decision, by, policy, requester, claimedBy, approval, emergency })
+      ? whyNotInAdvance({ policy, by, signer }, approval)
+      : whyNotAllowed({ decision, by, policy, requester, approval, emergency })
   if (why !== undefined) throw new InputError(why)
   const abilities = [
     'decide',

@@ -158,8 +158,9 @@ export class Gate {
   }
 
   /** True if the run with this key may have a mark on the hosts of a cluster. Anybody can start a lock's workflow. */
-  async mayMark(key: string, cluster: string): Promise<boolean> {
+  async mayMark(key: unknown, cluster: string): Promise<boolean> {
     if (!(await this.#admits())) return true
+    if (typeof key !== 'string' || !/^[\w-]{1,100}$/.test(key)) return false
     const { began, requested, admitted, hasEnded } = await this.#authority.ledger.read(key)
     const isLocked = began?.cluster === cluster || began?.lock?.clusters?.includes(cluster) === true
     return isLocked && !hasEnded && (admitted ? admitted.kind === 'run' : !requested)
@@ -204,7 +205,7 @@ export class Gate {
     const { workflowId } = currentExecution()
     // Temporal retries this for some minutes, so that the step does not fail at once.
     throw this.#refusal(
-      `its run began before the policy had "allow". To go on: quorate policy adopt ${workflowId}`,
+      `its run began before the policy had "allow": quorate policy adopt ${workflowId}`,
       true,
     )
   }
@@ -228,7 +229,7 @@ export class Gate {
   #refusal(why: string, mayPass = false): ApplicationFailure {
     this.#say(`Refused an activity of ${JSON.stringify(currentExecution().workflowId)}: ${why}`)
     return ApplicationFailure.create({
-      message: `The worker refused this activity: ${why}`,
+      message: mayPass ? `Not adopted, ${why}` : `The worker refused this activity: ${why}`,
       type: 'NotAdmitted',
       nonRetryable: !mayPass,
       details: [{ kind: 'refused' }],

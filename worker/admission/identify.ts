@@ -16,7 +16,7 @@ import {
 } from '../../dsl/policy/signed.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { LoadRequest } from '../../workflows/contract/run-api.ts'
-import { isSignedWith, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
+import { isSignedWith, signerOf, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
 import { isSignature } from '../../workflows/decisions/update-argument.ts'
 import { admitsRuns, type Authority, findEntry } from './authority.ts'
 import { currentExecution, type ExecutionStart, readStart } from './execution.ts'
@@ -69,7 +69,8 @@ export async function identify(
     ? { ...claimed, by: scheduleRequester(schedule), standing: 'schedule', person: named(schedule.by).by }
     : { ...claimed, person: claimed.by }
   const why = await whyUnsigned(authority, { ...asked, kind, overrides, proof }, policy, start)
-  if (why === undefined) return { ...starter, signer: proof.signature?.signer }
+  if (why === undefined)
+    return { ...starter, signer: proof.signature && signerOf(policy ?? {}, proof.signature) }
   if (!governs(policy) || policy.signers === undefined) return starter
   // A person can trigger a schedule at any time. That is a request like any other.
   if (proof.signature && !schedule) throw new InputError(`${why} Nothing was touched.`)

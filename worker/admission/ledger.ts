@@ -67,11 +67,11 @@ export class Ledger {
     this.remember(key, events)
   }
 
-  /** Keeps events that are in the audit log, or are held back for it. The first event with an ID counts. */
+  /** Keeps events that are in the audit log, or are held back for it. */
   remember(key: string, events: readonly NewEvent[], program?: Program): void {
     if (program) this.#programs.set(sha256(programText({ program })), program)
     const known = new Map(this.#events.get(key))
-    for (const event of events) if (!known.has(event.id)) known.set(event.id, event)
+    for (const event of events) known.set(event.id, event)
     if (known.size > 0) this.#events.set(key, known)
   }
 

@@ -338,8 +338,6 @@ export interface LoadedRun {
   readonly target?: RunTarget
   /** The start is not signed, so the run waits until a permitted person confirms it. */
   readonly isRequest?: true
-  /** The name that a confirmed request gave. That person counts as a requester too. */
-  readonly claimedBy?: string
   /** True if the Temporal server knows the search attributes of Quorate. */
   readonly attributes: boolean
   /** The time after which the worker of a silent activity counts as dead. */

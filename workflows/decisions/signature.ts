@@ -44,7 +44,9 @@ export function checkSignature(sent: SentDecision): SignatureCheck {
         { what: 'decision', statement: decisionStatement(sent), by },
         signature,
       ) ?? whyNotFresh('decision', signature, sent.nowMs)
-    return why === undefined ? { ok: true, signer: signature.signer } : { ok: false, why }
+    return why === undefined
+      ? { ok: true, signer: signerOf({ signers, aliases }, signature) }
+      : { ok: false, why }
   }
   if (unsigned === 'accept') return { ok: true }
   return {
@@ -60,19 +62,25 @@ interface Signed {
   readonly by: string | undefined
 }
 
+type Signers = { readonly [Key in 'signers' | 'aliases']?: Policy[Key] | undefined }
+
+/** The signer's name in the policy. A client names the key after its user, who may be known by an alias. */
+export const signerOf = ({ signers = {}, aliases }: Signers, { signer }: Signature): string =>
+  Object.hasOwn(signers, signer) ? signer : canonicalName(signer, aliases)
+
 /** Says why a signature does not count. The caller checks its age. */
 export function whyNotSigned(
-  { signers = {}, aliases }: { readonly [Key in 'signers' | 'aliases']?: Policy[Key] | undefined },
+  { signers = {}, aliases }: Signers,
   { what, statement, by }: Signed,
   signature: Signature,
 ): string | undefined {
-  const { signer: name } = signature
+  const name = signerOf({ signers, aliases }, signature)
   const signer = Object.hasOwn(signers, name) ? signers[name] : undefined
   const known = listed(Object.keys(signers)) || 'no signers'
   if (signer === undefined)
     return what === 'decision'
-      ? `The signer "${name}" is not in this run's policy, which has ${known}. A run keeps the policy that it started with.`
-      : `The signer "${name}" is not in the policy, which has ${known}.`
+      ? `The signer "${name}" is not in this run's policy, which has ${known}. A run knows only the keys that it started with. QUORATE_BY or QUORATE_SIGNER names your key.`
+      : `The signer "${name}" is not in the policy, which has ${known}. QUORATE_BY or QUORATE_SIGNER names your key.`
   if (!isSignedWith(signer, statement, signature))
     return `The signature of "${name}" does not match this ${what}. Check that the policy has the key that \`quorate key\` prints, and try again.`
   if (by === undefined) return 'A signed decision must name the person who decides ({"by": "…"}).'

@@ -28,8 +28,6 @@ export interface Decidable extends RunSituation {
   readonly policy: Policy | undefined
   /** The person who started the run. */
   readonly requester: string
-  /** The name in the request that the requester has confirmed. */
-  readonly claimedBy: string | undefined
   /** The sha256 of the program in hex, or "" until it is loaded. */
   readonly hash: string
   /** Returns how many more people have to decide. */
@@ -303,10 +301,10 @@ function whyNotBy(
   { by, typed, door }: UpdateArgument,
   author: Decider,
 ): string | undefined {
-  const { policy, requester, claimedBy, waiting } = run
+  const { policy, requester, waiting } = run
   const approval = waiting?.approval
   const emergency = author.emergency && { signer: author.signer }
-  const refused = whyNotAllowed({ decision: name, by, policy, requester, claimedBy, approval, emergency })
+  const refused = whyNotAllowed({ decision: name, by, policy, requester, approval, emergency })
   if (refused === undefined && emergency && author.comment.trim() === '')
     return 'Emergency access needs a reason. Give it as the comment.'
   if (refused !== undefined || name !== 'confirm' || approval?.typed === undefined) return refused

@@ -1,7 +1,7 @@
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
-import { type Identity, isAmong, isSamePerson, isUnnamed } from '../../dsl/policy/person.ts'
+import { type Identity, isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
 import { harmText } from '../../dsl/program/harm.ts'
@@ -18,8 +18,6 @@ export interface DecisionRequest {
   readonly policy: Policy | undefined
   /** The person who started the run. */
   readonly requester: string
-  /** The name in the request that the requester has confirmed. */
-  readonly claimedBy?: string | undefined
   /** The approval that the run asks for. */
   readonly approval?: ApprovalTerms | undefined
   /** Set for an emergency approval: the signer of the decision. */
@@ -28,7 +26,7 @@ export interface DecisionRequest {
 
 type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
 
-type Parties = Pick<DecisionRequest, 'policy' | 'requester' | 'claimedBy'>
+type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
 
 /** Says why this person may not take this decision. Returns nothing if they may. */
 export function whyNotAllowed(request: DecisionRequest): string | undefined {
@@ -48,13 +46,13 @@ function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionReques
 
 /** Says why the approval that the requester gave with an input does not count. */
 export function whyNotInAdvance(
-  { policy, by, signer, claimedBy }: Identity & Partial<Pick<DecisionRequest, 'policy' | 'claimedBy'>>,
+  { policy, by, signer }: Identity & Partial<Pick<DecisionRequest, 'policy'>>,
   approval: ApprovalTerms,
 ): string | undefined {
   if (policy?.unsigned === 'refuse' && signer === undefined)
     return 'The policy accepts only signed approvals, and the start of this run was not signed.'
   if ((approval.people ?? 1) > 1) return `${approval.people} different people have to approve.`
-  return whyNotAllowed({ decision: 'approve', by, policy, requester: by, claimedBy, approval })
+  return whyNotAllowed({ decision: 'approve', by, policy, requester: by, approval })
 }
 
 /** A person needs one role of each list. The permission to confirm a request is that to start its run. */
@@ -84,22 +82,18 @@ const rolesFor = (decision: UpdateName, policy: Policy | undefined): readonly st
   policy?.decisions[decision] ?? (decision === 'answer' ? policy?.decisions.approve : undefined)
 
 /** Some approvals need several people, or one who did not start the run. */
-function whyNotAgain(request: DecisionRequest): string | undefined {
-  const { by, approval, policy } = request
+function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): string | undefined {
   if (!approval) return undefined
   const another = needsAnother(approval, policy)
   if (approval.people === undefined && !another) return undefined
   if (by === undefined) return 'Say who you are ({"by": "…"}): this approval depends on it.'
-  if (another && requestersOf(request).some((one) => isSamePerson(by, one)))
+  if (another && isSamePerson(by, requester))
     return `${by} started this run, so another person has to approve it.`
   const already = approval.given?.find((given) => isSamePerson(given.by, by))
   if (!already) return undefined
   const missing = (approval.people ?? 1) - (approval.given?.length ?? 0)
   return `${already.by} has approved this already; it takes ${missing} more, from ${missing === 1 ? 'another person' : 'other people'}.`
 }
-
-const requestersOf = ({ requester, claimedBy = '' }: Parties): readonly string[] =>
-  isUnnamed(claimedBy) ? [requester] : [requester, claimedBy]
 
 /** True if the person who started the run may not approve. With a policy, that holds for every override of a guard. */
 const needsAnother = (approval: ApprovalTerms, policy: Policy | undefined): boolean =>
@@ -121,15 +115,14 @@ const answersApproval = (decision: UpdateName): boolean =>
 /** The people who may take each offered decision. Decisions that everybody may take are left out. */
 export function decidersOf(
   { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
-  parties: Parties,
+  { policy, requester }: Parties,
 ): NonNullable<Waiting['deciders']> {
-  const { policy } = parties
   const of = (kind: DecisionKind): Deciders => ({
     among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
     except:
       kind === 'approve' && approval
         ? [
-            ...(needsAnother(approval, policy) ? requestersOf(parties) : []),
+            ...(needsAnother(approval, policy) ? [requester] : []),
             ...(approval.given ?? []).map(({ by }) => by),
           ]
         : [],

@@ -7,6 +7,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import { render } from '../../dsl/expression/expression.ts'
+import { mayCause } from '../../dsl/policy/policy-fits.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
@@ -163,7 +164,7 @@ async function planned(
 
 const requirementWarnings = ({ requirements = [], program }: LoadedRun): readonly string[] =>
   requirements
-    .filter(({ harm }) => program.effect !== 'read' && (harm === 'change' || program.effect !== 'change'))
+    .filter(({ harm }) => mayCause(program, harm))
     .map(
       ({ name, harm }) =>
         `The rule "${name}" of the policy requires an approval by another person before the first ${harm}.`,

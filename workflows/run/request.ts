@@ -37,7 +37,7 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
   if (decision?.kind === 'confirm') {
     const { isRequest: _isRequest, ...run } = loaded
     const { by, signer } = decision
-    return { ...run, by, ...(signer !== undefined && { signer }), claimedBy: loaded.by }
+    return { ...run, by, ...(signer !== undefined && { signer }) }
   }
   const cause = decision
     ? rejected(approval, decision)
@@ -53,7 +53,7 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
 function questionOf({ program, inputs, by, target }: LoadedRun): Approval {
   const { override = [] } = memoOf()
   const lines = [
-    `The request to run ${program.name} comes from ${identityText({ by })} and is not signed.`,
+    `The request to run ${program.name} comes from ${identityText({ by })}. No signature is valid for this start.`,
     ...(target?.clusters.length ? [`Clusters: ${target.clusters.join(', ')}`] : []),
     ...(override.length > 0 ? [`Guards that it may override: ${[override].flat().join(', ')}`] : []),
     ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),

@@ -109,9 +109,10 @@ export class RunSession implements Decidable {
   }
 
   loaded(loaded: LoadedRun, cluster: string | undefined): void {
+    // A confirmed request has a new requester to index.
+    if (this.#loaded) this.#shownPhase = undefined
     this.#loaded = loaded
     if (loaded.signer !== undefined) upsertMemo({ by: loaded.by, signer: loaded.signer })
-    if (loaded.claimedBy !== undefined) this.#shownPhase = undefined
     this.#cluster = cluster
     this.#refresh()
   }
@@ -171,10 +172,6 @@ export class RunSession implements Decidable {
   get startedBy(): Pick<RunStatus, 'by' | 'signer'> {
     const { signer } = this.#loaded ?? {}
     return { by: this.requester, ...(signer !== undefined && { signer }) }
-  }
-
-  get claimedBy(): string | undefined {
-    return this.#loaded?.claimedBy
   }
 
   get hash(): string {

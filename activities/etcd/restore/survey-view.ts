@@ -148,6 +148,7 @@ export function completeSurvey(given: Values): Json {
     rejected: [],
     differ: '',
     mendFirst: '',
+    knownRevision: 0,
     whyRevisionUnknown: '',
     whyIndexUnknown: '',
     verdict: works ? 'no' : 'yes',
@@ -156,8 +157,8 @@ export function completeSurvey(given: Values): Json {
     ...given,
     point: { ...noPoint, ...fieldsOf(given['point']) },
     ...('hosts' in given && { hosts: hosts.map((host) => ({ service: 'unknown', ...host })) }),
-    survivor: { host: '', ...fieldsOf(given['survivor']) },
-    snapshot: { host: '', path: '', ...fieldsOf(given['snapshot']) },
+    survivor: { host: '', revision: 0, ...fieldsOf(given['survivor']) },
+    snapshot: { host: '', path: '', revision: 0, ...fieldsOf(given['snapshot']) },
   }
 }
 

@@ -1,3 +1,4 @@
+import { identityText } from '../../../dsl/policy/person.ts'
 import { outcomeLabel, outcomes, sealText } from '../../../audit/report/words.ts'
 import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
@@ -95,7 +96,7 @@ function rowOf(run: ListedRun): readonly string[] {
     ended === undefined ? 'open' : outcomeLabel(ended.outcome).word,
     momentText(beganMs),
     ended === undefined ? '' : elapsed(ended.endedMs - ended.startedMs),
-    began?.by ?? '',
+    began ? identityText(run.requester ?? began) : '',
     `${sealText(run)}${hold === undefined ? '' : ', held'}`,
   ]
 }
