@@ -253,12 +253,30 @@ for (const { kind, newPlace, describe } of stores) {
       ['searches the message', { text: 'no quo' }, ['r3']],
       ['searches the ID', { text: 'backup-r3' }, ['r3']],
       ['takes wildcards literally', { text: 'd_sk' }, []],
+      [
+        'filters by kinds',
+        {
+          among: [
+            { runbook: 'etcd-backup', cluster: 'none' },
+            { runbook: 'etcd-backup', cluster: 'prod' },
+          ],
+        },
+        ['r3'],
+      ],
+      ['shows nothing for no kinds', { among: [] }, []],
       ['combines filters', { cluster: 'lab', person: 'anna' }, ['r2']],
     ])('%s', async (_what, query, found) => {
       const page = await store.runs(query)
       expect(page.runs.map(({ run }) => run)).toEqual(found)
       expect(page.total).toBe(found.length)
       expect(page.next).toBeUndefined()
+    })
+
+    test('tells the kinds of its runs, and the events with a name', async () => {
+      expect(await store.runKinds()).toContainEqual({ runbook: 'etcd-backup', cluster: 'prod' })
+      expect(await store.eventsNamed('r3', ['run.ended', 'run.admitted'])).toMatchObject([
+        { name: 'run.ended' },
+      ])
     })
 
     test('includes how a run began and ended', async () => {

@@ -308,7 +308,7 @@ export function chatSuite(
         await answerTo(grace, `answer ${run.id} 3 4`, /Put a value with blanks in quotation marks/)
         await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
         expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
-        await heardFrom(stage, /answered “3” by grace: it is enough/, { after })
+        await heardFrom(stage, /answered “3” by grace \(verified\): it is enough/, { after })
         const evidence = await readEvidence(worldOf().connection, run.id)
         expect(evidence?.entries.at(-1)).toMatchObject({ value: '3', by: 'grace', signer: 'gateway' })
       },
@@ -435,7 +435,7 @@ export function chatSuite(
         expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
         await away.back()
         await heardFrom(stage, /Ask, and do little.*: done after/s, { after })
-        await heardFrom(stage, /approved by grace \(cli\)/)
+        await heardFrom(stage, /approved by grace \(verified\) through cli/)
       },
       120_000,
     )

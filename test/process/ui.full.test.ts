@@ -115,7 +115,7 @@ withBrowser('the Temporal UI as the only client', () => {
     await run.result()
     expect(whoIsWhere(world).hosts['etcd-1']).toBe('h4')
     expect(await run.status()).toMatchObject({ by: 'ada', plan: expect.stringMatching(/^[0-9a-f]{64}$/) })
-    await openDetails(run.id, /Started by ada: from the browser/)
+    await openDetails(run.id, /Started by ada \(unverified\): from the browser/)
     expect(await details().getByRole('link', { name: 'Report' }).getAttribute('href')).toContain(
       ':8234/runs/',
     )

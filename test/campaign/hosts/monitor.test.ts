@@ -162,10 +162,10 @@ const promtool = (argv: readonly string[], input = '') => {
       )
     }, 120_000)
 
-    test('doctor finds nothing wrong, and then a key that all may read and a wrong namespace', async () => {
+    test('doctor misses only a policy, and then a key that all may read and a wrong namespace', async () => {
       const notices = join(world.directory, 'notices')
-      const well = await doctor(['--notify', '--strict'], { QUORATE_NOTIFY: `file:${notices}` })
-      expect(well).toMatchObject({ code: 0, notOk: [] })
+      const well = await doctor(['--notify'], { QUORATE_NOTIFY: `file:${notices}` })
+      expect(well).toMatchObject({ code: 0, notOk: [{ check: 'policy', state: 'warning' }] })
       for (const worker of [world.worker, other])
         expect(well.findings).toContainEqual(
           expect.objectContaining({ check: 'workers', text: expect.stringContaining(`${worker.pid()}@`) }),
@@ -180,6 +180,7 @@ const promtool = (argv: readonly string[], input = '') => {
         'temporal problem',
         'workers unknown',
         'keys warning',
+        'policy warning',
         'notices warning',
       ])
       expect(await doctor([], { QUORATE_TASK_QUEUE: 'other' })).toMatchObject({ code: 4 })
