@@ -301,7 +301,7 @@ export function chatSuite(
       async () => {
         const after = await idsOf(stage)
         const run = await startRun(worldOf().connection, 'ask-value', {}, { by: 'ada' })
-        await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ VALUE/s, { after })
+        await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ ask=1 VALUE/s, { after })
         await heardFrom(stage, /Still waiting after/, { after })
         await answerTo(grace, `answer ${run.id} 7`, /"7" is not allowed.*stays open/s)
         await answerTo(grace, `answer ${run.id}`, /has no value.*stays open/s)

@@ -237,7 +237,7 @@ test('a run records all decisions about it, the refused ones too', async () => {
   const text = (await quorate('bob', 'show', id)).out
   expect(text).toMatch(/Decisions\n.*refused: approve "leave it down" by bob \(unverified\),\s+through\s+cli/)
   expect(text.replace(/\s+/g, ' ')).toMatch(
-    /rollback "leave it down" by ada \(cli, sent by [^)]+\): not today/,
+    /rollback "leave it down" by ada \(unverified\), through cli, sent by \S+: not today/,
   )
   expect(host).toMatch(/^h\d$/)
 }, 180_000)
@@ -413,7 +413,7 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   await handle.result()
   const shown = (await quorate('bob', 'show', id)).out.replaceAll(/\s+/g, ' ')
   expect(shown).toMatch(/ approve "[^"]+" by grace \(verified\), through cli, sent by \S+, signed by grace/)
-  expect(shown).toMatch(/refused: approve "[^"]+" by grace \(temporal, sent by [^,)]+\)/)
+  expect(shown).toMatch(/refused: approve "[^"]+" by grace \(unverified\), through temporal, sent by \S+\. /)
   const decided = ofName(await recordedEvents(recordOf(world), id), 'person.decided')
   expect(decided.map(({ data }) => data.entry)).toMatchObject([
     { decision: 'pause', signer: 'ada' },

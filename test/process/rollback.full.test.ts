@@ -50,7 +50,7 @@ describe('a member does not start on its new host', () => {
     expect(new Set(after.map(({ hash }) => hash)).size).toBe(1)
     const { answer, cluster, recovery, troubles } = await reportOn(world.environment, id)
     expect([answer.outcome, answer.lost, recovery]).toEqual(['rolledBack', lost, undefined])
-    expect(troubles[0]?.decided).toBe('rollback by ada: h4 is broken')
+    expect(troubles[0]?.decided).toBe('rollback by ada (unverified): h4 is broken')
     const members = Object.entries(whoIsWhere(world).hosts).map(([name, host]) => ({
       name,
       host,
