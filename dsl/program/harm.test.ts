@@ -20,6 +20,11 @@ test.each<[string, Partial<Record<keyof Harm, unknown>>, boolean]>([
   expect(covers(loss, harmIn({ ...loss, ...other }) ?? loss)).toBe(expected)
 })
 
+test('the snapshot of a store without writes is the store that was approved', () => {
+  expect(covers({ ...loss, revision: 1 }, { ...loss, revision: 0 })).toBe(true)
+  expect(covers({ ...loss, revision: 2 }, { ...loss, revision: 0 })).toBe(false)
+})
+
 test('an approval of an outage does not cover data loss', () => {
   expect(covers({ cluster: 'prod', kind: 'outage' }, loss)).toBe(false)
 })

@@ -28,10 +28,13 @@ export function covers(approved: Harm, needed: Harm): boolean {
   const { source, revision = -Infinity, knownRevision = Infinity } = approved
   return (
     (source === undefined || needed.source === source || needed.source?.startsWith(`${source}:`) === true) &&
-    (needed.revision ?? -Infinity) >= revision &&
-    (needed.knownRevision ?? Infinity) <= knownRevision
+    sameIfEmpty(needed.revision ?? -Infinity) >= sameIfEmpty(revision) &&
+    sameIfEmpty(needed.knownRevision ?? Infinity) <= sameIfEmpty(knownRevision)
   )
 }
+
+/** A store without writes has the revision 1 while etcd runs, and 0 in `etcdutl snapshot status`. */
+const sameIfEmpty = (revision: number): number => (revision === 0 ? 1 : revision)
 
 /** Reads a harm from JSON. "" and -1 stand for a bound that is unknown. Undefined if the value is no harm. */
 export function harmIn(value: unknown): Harm | undefined {
