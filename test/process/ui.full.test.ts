@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Browser, Page } from 'playwright-core'
 import { runPage } from '../../dsl/pages/run-page.ts'
-import { until } from '../support/until.ts'
+import { eventually, until } from '../support/until.ts'
 import { runWithId, startRun, startWorld, whoIsWhere, type World } from '../support/world.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
-import { browserPath, launchBrowser, shot } from '../support/browser.ts'
+import { browserPath, launchBrowser, openPage, shot } from '../support/browser.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 
 /** A person has only a browser, and begins at the list of workflows. The test asks the server only when to look. */
@@ -29,7 +29,7 @@ withBrowser('the Temporal UI as the only client', () => {
     }
     world = await startWorld({ settings })
     browser = await launchBrowser()
-    page = await browser.newPage({ viewport: { width: 1400, height: 1100 } })
+    page = await openPage(browser, 1100)
     page.context().setDefaultTimeout(60_000)
   }, 120_000)
   afterAll(async () => {
@@ -37,6 +37,9 @@ withBrowser('the Temporal UI as the only client', () => {
     await world?.close()
     rmSync(directory, { recursive: true, force: true })
   }, 60_000)
+
+  /** A reload by `openPage` interrupts a navigation. */
+  const goTo = (url: string) => eventually(() => page.goto(url), 60_000)
 
   const details = () => page.frameLocator('iframe').last()
 
@@ -46,10 +49,10 @@ withBrowser('the Temporal UI as the only client', () => {
       `${id} to be listed`,
       async () => (await world.connection.client.workflow.count(`WorkflowId = '${id}'`)).count > 0,
     )
-    await page.goto(world.temporal.uiUrl)
+    await goTo(world.temporal.uiUrl)
     // A click may be lost while the list is still loading.
     const href = await page.getByRole('link', { name: id, exact: true }).first().getAttribute('href')
-    await page.goto(new URL(href ?? '', page.url()).href)
+    await goTo(new URL(href ?? '', page.url()).href)
     await page.getByText('User Metadata').first().waitFor()
   }
 
@@ -131,7 +134,7 @@ withBrowser('the Temporal UI as the only client', () => {
     const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
     await inspection.result()
     const { runId } = await inspection.handle.describe()
-    await page.goto(runPage({ base: world.temporal.uiUrl, namespace: 'default' }, inspection.id, runId))
+    await goTo(runPage({ base: world.temporal.uiUrl, namespace: 'default' }, inspection.id, runId))
     await page.getByText('User Metadata').first().click()
     await details().getByText('Start etcd-recover').waitFor()
     await shot(page, 'ui-inspected.png')

@@ -23,6 +23,25 @@ export const launchBrowser = (): Promise<Browser> =>
     ],
   })
 
+/**
+ * Opens a page. Chromium drops its requests when the machine's network interfaces change, as when another test starts a
+ * hosts lab, so such a page is loaded again. Source: Chromium, NETWORK_CHANGED in net/base/net_error_list.h.
+ */
+export async function openPage(browser: Browser, height: number): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1400, height } })
+  const loading = new Set<Page>()
+  page.context().on('requestfailed', (request) => {
+    const hit = request.frame().page()
+    if (request.failure()?.errorText !== 'net::ERR_NETWORK_CHANGED' || loading.has(hit)) return
+    loading.add(hit)
+    void hit
+      .reload({ waitUntil: 'commit' })
+      .catch(() => undefined)
+      .finally(() => loading.delete(hit))
+  })
+  return page
+}
+
 export async function shot(page: Page, name: string): Promise<void> {
   mkdirSync(artefacts, { recursive: true })
   await page.screenshot({ path: join(artefacts, name) })
@@ -32,7 +51,7 @@ export async function shot(page: Page, name: string): Promise<void> {
 export async function inPage<Result>(work: (page: Page) => Promise<Result>): Promise<Result> {
   const browser = await launchBrowser()
   try {
-    const page = await browser.newPage({ viewport: { width: 1400, height: 1200 } })
+    const page = await openPage(browser, 1200)
     const problems: string[] = []
     page.on('pageerror', (error) => problems.push(String(error)))
     page.on('requestfailed', (request) => problems.push(`${request.failure()?.errorText} ${request.url()}`))
