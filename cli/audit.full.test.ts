@@ -59,7 +59,7 @@ test('runs are listed, the newest first, and by what is asked', async () => {
     'etcd-recover-key-2',
     'etcd-recover-key-1',
   ])
-  expect(out).toMatch(/etcd-recover-key-1 +prod +done +2026-03-01 10:00Z +\d.* anna +yes/)
+  expect(out).toMatch(/etcd-recover-key-1 +prod +done +2026-03-01 10:00Z +\d.* anna \(unverified\) +yes/)
   expect(out).toMatch(/etcd-recover-key-3 +prod +open .* not yet/)
   const found = JSON.parse((await audit('list', 'two disks', '--by', 'anna', '--json')).out)
   expect(found).toMatchObject({ total: 1, runs: [{ run: 'key-1', sealed: found.runs[0].events }] })
@@ -77,7 +77,7 @@ test('runs are listed, the newest first, and by what is asked', async () => {
 
 test('a run is shown by its key, its id or a part of it, a line an event', async () => {
   const { out } = await audit('show', 'key-1')
-  expect(out).toContain('anna started etcd-recover on prod: two disks died')
+  expect(out).toContain('anna (unverified) started etcd-recover on prod: two disks died')
   expect(linesOf(out).at(-1)).toMatch(/the run ended: done/)
   expect((await audit('show', 'recover-key-1')).out).toBe(out)
   const all = linesOf((await audit('show', 'key-1', '--all')).out)

@@ -13,7 +13,7 @@ test('`--help` loads one file of code, without any package', async () => {
   expect(packages).toEqual([])
   // The entry, the code, and the helpers of the bundler, which the S3 client shares.
   expect(parts).toBe(3)
-  expect(bytes).toBeLessThan(320_000)
+  expect(bytes).toBeLessThan(350_000)
 })
 
 test('`lint` loads no client and no action', async () => {

@@ -29,7 +29,12 @@ test.each<[string, string, Readonly<Record<string, string>>, RegExp]>([
   ['no room', 'matrix', {}, /QUORATE_MATRIX_SERVER/],
   ['no token', 'slack', {}, /QUORATE_SLACK_BOT_TOKEN/],
   ['no policy', 'matrix', matrix, /QUORATE_POLICY is not set, so nobody may do anything/],
-  ['a policy for no room', 'matrix', { ...matrix, QUORATE_POLICY: 'closed' }, /has no "chat"/],
+  [
+    'a policy for no room',
+    'matrix',
+    { ...matrix, QUORATE_POLICY: 'closed' },
+    /has neither "allow" nor "chat"/,
+  ],
   [
     'a policy that does not know it',
     'matrix',

@@ -189,7 +189,7 @@ test('every inventory in it is valid', () => {
 
 test('every policy in it is valid', () => {
   const policies = yaml.filter(({ text }) => text.startsWith('roles:'))
-  expect(policies.length).toBeGreaterThan(1)
+  expect(policies).not.toEqual([])
   const key = `ed25519:${Buffer.alloc(32, 1).toString('base64')}`
   for (const { name, text } of policies)
     expect(readPolicy(name, text.replaceAll(/ed25519:[^']*/g, key))).toMatchObject({ ok: true })

@@ -1,5 +1,5 @@
 import { createPublicKey, sign } from 'node:crypto'
-import { type Signature, signedText, type Statement } from '../dsl/policy/signed.ts'
+import { type Signature, signedText, type SignedStatement } from '../dsl/policy/signed.ts'
 import { Rejected } from './errors.ts'
 import { openKeyFile } from './key-file.ts'
 import { messageOf } from '../dsl/util/text.ts'
@@ -10,7 +10,7 @@ export interface SigningKey {
   readonly signer: string
   /** The public key in the policy's format: `ed25519:` and 32 bytes in base64. */
   readonly publicKey: string
-  readonly sign: (statement: Statement, atMs?: number) => Signature
+  readonly sign: (statement: SignedStatement, atMs?: number) => Signature
 }
 
 /** Opens the key in a PEM file, readable by its owner only. The first call creates it. Throws `Rejected`. */

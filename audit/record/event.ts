@@ -1,7 +1,7 @@
 import type { Alert } from '../../dsl/alerts/alert.ts'
 import type { DecisionName } from '../../dsl/policy/decision-names.ts'
 import type { RunTarget } from '../../dsl/policy/permit.ts'
-import type { Requirement, Standing } from '../../dsl/policy/rules.ts'
+import type { Requirement, StandingStart } from '../../dsl/policy/rules.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { Json } from '../../dsl/program/program.ts'
 
@@ -162,7 +162,7 @@ export interface RunAdmitted {
   readonly kind: 'run' | 'plan' | 'fleet' | 'incident'
   readonly by: string
   readonly signer?: string | undefined
-  readonly standing?: Standing | undefined
+  readonly standing?: StandingStart | undefined
   readonly claimedBy?: string | undefined
   readonly rule?: string | undefined
   readonly parent?: string

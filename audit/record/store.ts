@@ -1,4 +1,4 @@
-import type { Identity } from '../../dsl/policy/person.ts'
+import type { Person } from '../../dsl/policy/person.ts'
 import type { AuditEvent, NewEvent, RunBegan, RunEnded } from './event.ts'
 
 /** The audit record. Its content never changes; `audit gc` removes whole runs and records that it did. */
@@ -79,7 +79,7 @@ export interface RunRow {
   /** Missing when no event tells how the run began. */
   readonly began?: RunBegan
   /** Set for an admitted run. It differs from `began` if a person has confirmed a request. */
-  readonly requester?: Identity
+  readonly requester?: Person
   /** Missing while the run is open or has not been collected. */
   readonly ended?: RunEnded
   readonly events: number

@@ -93,8 +93,8 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
-  'Set up': ['inventory', 'worker', 'doctor', 'policy', 'key', 'chatops', 'alerts', 'completion'],
-  Read: ['docs', 'help', 'version'],
+  'Set up': ['inventory', 'worker', 'doctor', 'policy', 'key', 'chatops', 'alerts'],
+  Help: ['docs', 'help', 'version', 'completion'],
 }
 
 function overview(commands: readonly Command[]): string {

@@ -1,10 +1,7 @@
 import type { Archive } from '../../audit/record/archive.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
-import { permit, requirementsFor, targetOf, wishText, type Wish } from '../../dsl/policy/permit.ts'
+import type { Wish } from '../../dsl/policy/permit.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
-import { governs } from '../../dsl/policy/policy.ts'
-import { abilities, standings } from '../../dsl/policy/rules.ts'
-import { unmatchedTerms } from '../../dsl/policy/unmatched.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -19,7 +16,7 @@ const check: Command = {
   name: 'policy check',
   usage: 'WHO ACTION RUNBOOK [--cluster C] [--host H]',
   summary: 'say whether the policy permits something, and by which rule',
-  details: `WHO is a person, or one of ${standings.join(', ')}. ACTION is one of ${abilities.join(', ')}.
+  details: `WHO is a person, or one of schedule, alert. ACTION is one of look, plan, run, decide, override.
 Example: quorate policy check ada run etcd-backup --cluster prod. The exit code is 0 if it is permitted, else 1.`,
   flags: {
     cluster: { type: 'string', short: 'c', multiple: true, value: 'CLUSTER', help: 'the cluster of the run' },
@@ -33,6 +30,10 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
   },
   positionals: { min: 3, max: 3 },
   async run({ positionals: [who = '', action, runbook = ''], flags, terminal, environment }) {
+    const { permit, requirementsFor, targetOf, wishText } = await import('../../dsl/policy/permit.ts')
+    const { governs } = await import('../../dsl/policy/policy.ts')
+    const { abilities, standings } = await import('../../dsl/policy/rules.ts')
+    const { unmatchedTerms } = await import('../../dsl/policy/unmatched.ts')
     const ability = abilities.find((one) => one === action)
     if (ability === undefined)
       throw new UsageError(`The action is "${action}", but must be one of ${abilities.join(', ')}.`)

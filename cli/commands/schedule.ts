@@ -7,7 +7,6 @@ import { exitCodes } from '../exit-codes.ts'
 import { durationOf } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
-import { governs } from '../../dsl/policy/policy.ts'
 import { readRules } from '../files/read-rules.ts'
 import { setting } from '../setting.ts'
 import { roomIn, table } from '../view/table.ts'
@@ -49,6 +48,7 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
         setting(environment, 'QUORATE_POLICY') === undefined
           ? undefined
           : await readRules(environment).catch(() => undefined)
+      const { governs } = await import('../../dsl/policy/policy.ts')
       const why =
         rules &&
         governs(rules.policy) &&

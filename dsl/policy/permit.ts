@@ -9,7 +9,7 @@ import { listed } from '../util/near.ts'
 import { fits } from '../util/wildcard.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
-import type { Ability, Grant, Requirement, RuleScope, Standing } from './rules.ts'
+import type { Ability, Grant, Requirement, RuleScope, StandingStart } from './rules.ts'
 
 /** The part of an inventory that rules select from. */
 export interface RuledInventory extends SelectableHosts {
@@ -25,7 +25,7 @@ export interface RunTarget {
   readonly hosts: readonly string[]
 }
 
-export type Subject = { readonly person: string } | { readonly standing: Standing }
+export type Subject = { readonly person: string } | { readonly standing: StandingStart }
 
 /** A part that is left out asks whether any value is permitted. */
 type SomeTarget = { readonly [Part in keyof RunTarget]?: RunTarget[Part] | undefined }
@@ -155,7 +155,7 @@ export function targetOfRun(
 
 const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].toSorted()
 
-const standingNames: Readonly<Record<Standing, string>> = {
+const standingNames: Readonly<Record<StandingStart, string>> = {
   schedule: 'A schedule',
   alert: 'An alert',
   'continuous-backup': 'The continuous backup',

@@ -25,18 +25,18 @@ export function canonicalName(
 }
 
 /** A name, and the signer who vouches for it. */
-export interface Identity {
+export interface Person {
   readonly by: string
   readonly signer?: string | undefined
 }
 
 export type Assurance = 'verified' | 'claimed' | 'unknown'
 
-export const assuranceOf = ({ by, signer }: Identity): Assurance =>
+export const assuranceOf = ({ by, signer }: Person): Assurance =>
   signer !== undefined ? 'verified' : isUnnamed(by) ? 'unknown' : 'claimed'
 
 /** A name as all views and reports show it: `ada (verified)`, `ada (unverified)` or `an unknown person`. */
-export function identityText(identity: Identity): string {
+export function identityText(identity: Person): string {
   const { by } = identity
   const assurance = assuranceOf(identity)
   if (assurance !== 'unknown') return `${by} (${assurance === 'verified' ? 'verified' : 'unverified'})`

@@ -8,7 +8,7 @@ export type Ability = (typeof abilities)[number]
 /** Everything that starts runs without a person. */
 export const standings = ['schedule', 'alert', 'continuous-backup'] as const
 
-export type Standing = (typeof standings)[number]
+export type StandingStart = (typeof standings)[number]
 
 /** The runs that a rule is about. A key that is left out does not restrict the rule. */
 export interface RuleScope {
@@ -21,7 +21,7 @@ export interface RuleScope {
 /** A rule under `allow`. */
 export interface Grant extends RuleScope {
   readonly roles?: readonly string[] | undefined
-  readonly standing?: readonly Standing[] | undefined
+  readonly standing?: readonly StandingStart[] | undefined
   readonly may: readonly Ability[]
 }
 

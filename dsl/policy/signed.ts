@@ -14,12 +14,12 @@ export interface Signature {
 }
 
 /** Each kind of statement has a format of its own, so that a signature counts for one purpose only. */
-export interface Statement {
+export interface SignedStatement {
   readonly format: 'quorate-decision/1' | 'quorate-start/1' | 'quorate-alert/1'
 }
 
 /** The text that the client signs and the worker verifies: canonical JSON in ASCII. */
-export const signedText = (statement: Statement, { signer, atMs }: Omit<Signature, 'value'>): string =>
+export const signedText = (statement: SignedStatement, { signer, atMs }: Omit<Signature, 'value'>): string =>
   canonicalText({ ...statement, signer, atMs }).replaceAll(
     /[^ -~]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -35,7 +35,7 @@ export interface SignedDecision {
   readonly argument: object
 }
 
-export function decisionStatement({ run, decision, update, argument }: SignedDecision): Statement {
+export function decisionStatement({ run, decision, update, argument }: SignedDecision): SignedStatement {
   const fields = Object.entries(argument).filter(
     ([name, value]) => name !== 'signature' && value !== undefined && value !== null && value !== '',
   )
@@ -71,7 +71,7 @@ export interface SignedStart {
 
 export const scheduleRequester = ({ name, by }: SignedSchedule): string => `schedule ${name}, made by ${by}`
 
-export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): Statement {
+export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
   const { id, kind, runbook, by, override = [], schedule } = start
   const { [runOptionsKey]: _options, ...inputs } = isJsonMap(start.inputs) ? start.inputs : {}
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
@@ -85,7 +85,7 @@ export function alertStatement(
   { namespace, taskQueue }: Audience,
   cluster: string,
   { id, name, firedMs }: { readonly id: string; readonly name: string; readonly firedMs: number },
-): Statement {
+): SignedStatement {
   return { format: 'quorate-alert/1', ...{ namespace, taskQueue, cluster, id, name, firedMs } }
 }
 

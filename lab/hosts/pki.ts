@@ -12,7 +12,7 @@ export interface CertificateSubject {
 }
 
 /** A certificate authority for tests. Its files are in one directory. */
-export interface Authority {
+export interface CertificateAuthority {
   readonly certificate: string
   readonly key: string
   /** Writes `PATH.crt` and `PATH.key`. etcd members need certificates for both servers and clients. */
@@ -20,7 +20,7 @@ export interface Authority {
 }
 
 /** Creates an authority: `ca.crt` and `ca.key` in the directory. All keys are EC keys, which are fast to create. */
-export async function createAuthority(directory: string, commonName: string): Promise<Authority> {
+export async function createAuthority(directory: string, commonName: string): Promise<CertificateAuthority> {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const authority = authorityIn(directory)
   await request(authority.key, authority.certificate, commonName, 3650, [
@@ -31,7 +31,7 @@ export async function createAuthority(directory: string, commonName: string): Pr
 }
 
 /** Returns the existing authority in a directory. */
-export function authorityIn(directory: string): Authority {
+export function authorityIn(directory: string): CertificateAuthority {
   const [certificate, key] = [join(directory, 'ca.crt'), join(directory, 'ca.key')]
   return {
     certificate,

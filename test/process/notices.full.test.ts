@@ -60,7 +60,7 @@ test('a run that waits tells, reminds, and resolves its alert when it is answere
     step: 'consent',
     url: expect.stringContaining(run.id),
     text: expect.stringMatching(
-      /waits for an approval.*Started by grace\. The answers are: approve, reject/s,
+      /waits for an approval.*Started by grace \(unverified\)\. The answers are: approve, reject/s,
     ),
   })
   expect((await arrived(run.id, 'reminder'))?.text).toMatch(/has waited \d/)
@@ -95,7 +95,7 @@ test('a run that has continued as new reminds of its question, refuses a wrong v
   expect((await quorate('answer', run.id, '--value', 'etcd-1')).out).toContain('Accepted: answer “etcd-1”')
   expect(await run.handle.result()).toMatchObject({ outputs: { host: 'h1', by: 'ada' } })
   expect((await quorate('audit', 'show', run.id)).out).toMatch(
-    /eve was not allowed to decide answer “etcd-9”.*ada decided answer “etcd-1”/s,
+    /eve \(unverified\) was not allowed to decide answer “etcd-9”.*ada \(unverified\) decided answer “etcd-1”/s,
   )
 }, 120_000)
 

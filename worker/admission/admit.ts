@@ -13,7 +13,7 @@ import { admitsRuns, type Authority, requirePermission } from './authority.ts'
 import type { Starter } from './identify.ts'
 import { digestOf } from './ledger.ts'
 
-export interface Candidate {
+export interface Applicant {
   readonly run: LoadRequest['run']
   readonly starter: Starter
   readonly loaded: LoadedRun
@@ -31,7 +31,7 @@ export interface Admission {
 }
 
 /** Checks a start against the policy. Throws `InputError` if it is not permitted. */
-export async function admit(authority: Authority, candidate: Candidate): Promise<Admission> {
+export async function admit(authority: Authority, candidate: Applicant): Promise<Admission> {
   const { loaded, target, inventory } = candidate
   const { policy, isRequest } = candidate.starter
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
@@ -51,7 +51,7 @@ export async function admit(authority: Authority, candidate: Candidate): Promise
 
 async function admitStart(
   authority: Authority,
-  candidate: Candidate,
+  candidate: Applicant,
   checked: LoadedRun,
 ): Promise<Admission> {
   const { run, loaded, target } = candidate
@@ -117,7 +117,7 @@ type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'standing' | 'claimedBy' | 'ru
 
 /** A schedule needs a standing grant, and its creator the permission to start the run. */
 function permitted(
-  { starter: { policy, kind, overrides, isRequest }, target, inventory }: Candidate,
+  { starter: { policy, kind, overrides, isRequest }, target, inventory }: Applicant,
   { by, signer, standing, person }: Pick<Starter, 'by' | 'signer' | 'standing' | 'person'>,
 ): Origin {
   if (isRequest) return { by }
@@ -129,7 +129,7 @@ function permitted(
 }
 
 /** A fleet starts its runbook once on each of its clusters. An incident plans, and starts what was approved. */
-async function inherited({ ledger }: Authority, candidate: Candidate): Promise<Origin> {
+async function inherited({ ledger }: Authority, candidate: Applicant): Promise<Origin> {
   const { starter, loaded, given, run, target, catalogue } = candidate
   const { key: parent = '', began, admitted, decisions = [] } = starter.parent ?? {}
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}

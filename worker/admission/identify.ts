@@ -5,7 +5,7 @@ import type { RunAdmitted } from '../../audit/record/event.ts'
 import { type Alert, requesterOf } from '../../dsl/alerts/alert.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
-import type { Standing } from '../../dsl/policy/rules.ts'
+import type { StandingStart } from '../../dsl/policy/rules.ts'
 import {
   alertSender,
   alertStatement,
@@ -31,7 +31,7 @@ export interface Starter {
   /** The signer who vouches for `by`. */
   readonly signer?: string | undefined
   /** Set if no person starts the run. A schedule has its creator as `person`. */
-  readonly standing?: Standing
+  readonly standing?: StandingStart
   readonly person?: string
   readonly overrides: readonly string[]
   /** The policy demands a verified identity, and the start has none. */

@@ -10,7 +10,7 @@ import {
   type Signature,
   type SignedDecision,
   signedText,
-  type Statement,
+  type SignedStatement,
 } from '../../dsl/policy/signed.ts'
 import type { UpdateArgument } from '../contract/run-api.ts'
 import { isoTime } from '../../dsl/util/text.ts'
@@ -57,7 +57,7 @@ export function checkSignature(sent: SentDecision): SignatureCheck {
 
 interface Signed {
   readonly what: 'decision' | 'start' | 'alert'
-  readonly statement: Statement
+  readonly statement: SignedStatement
   /** The person for whom the signer speaks. */
   readonly by: string | undefined
 }
@@ -100,7 +100,7 @@ export function whyNotFresh(what: Signed['what'], { atMs }: Signature, nowMs: nu
 
 export function isSignedWith(
   { key }: Signer,
-  statement: Statement,
+  statement: SignedStatement,
   { value, ...signed }: Signature,
 ): boolean {
   const text = signedText(statement, signed)

@@ -17,7 +17,7 @@ import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed } from './who-may.ts'
 import { whyNotByWorker } from './worker-check.ts'
-import { canonicalName, type Identity } from '../../dsl/policy/person.ts'
+import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -32,9 +32,9 @@ export interface Decidable extends RunSituation {
   readonly hash: string
   /** Returns how many more people have to decide. */
   decide(decision: Decision): number
-  pause(person: Identity, reason: string): void
+  pause(person: Person, reason: string): void
   /** Notes who is about to cancel the run. */
-  cancelling(person: Identity): void
+  cancelling(person: Person): void
   resume(): void
   note(content: NewEntry): void
   readonly journal: Pick<Journal, 'decided' | 'refused'>

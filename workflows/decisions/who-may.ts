@@ -1,7 +1,7 @@
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
-import { type Identity, isAmong, isSamePerson } from '../../dsl/policy/person.ts'
+import { type Person, isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
 import { harmText } from '../../dsl/program/harm.ts'
@@ -46,7 +46,7 @@ function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionReques
 
 /** Says why the approval that the requester gave with an input does not count. */
 export function whyNotInAdvance(
-  { policy, by, signer }: Identity & Partial<Pick<DecisionRequest, 'policy'>>,
+  { policy, by, signer }: Person & Partial<Pick<DecisionRequest, 'policy'>>,
   approval: ApprovalTerms,
 ): string | undefined {
   if (policy?.unsigned === 'refuse' && signer === undefined)

@@ -5,7 +5,7 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import { phaseWords, withheldTexts } from '../decisions/offers.ts'
-import { type Identity, identityText } from '../../dsl/policy/person.ts'
+import { type Person, identityText } from '../../dsl/policy/person.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { waitedFor } from '../interpreter/question-text.ts'
 import { overrideText } from '../interpreter/override.ts'
@@ -33,7 +33,7 @@ export interface ChecklistInput {
   readonly recovery?: readonly string[] | undefined
   /** The outputs of a run that is done, as Markdown. */
   readonly outputs?: readonly string[] | undefined
-  readonly pausedBy?: Identity
+  readonly pausedBy?: Person
   readonly queuedBehind?: LockHolder
   /** The end of the run, in sentences. */
   readonly outcome?: string

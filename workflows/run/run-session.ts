@@ -15,7 +15,7 @@ import { type Availability, availabilityLines } from '../../dsl/inventory/availa
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
-import type { Identity } from '../../dsl/policy/person.ts'
+import type { Person } from '../../dsl/policy/person.ts'
 import { coveredBy } from '../decisions/requirements.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
@@ -64,9 +64,9 @@ export class RunSession implements Decidable {
   #cluster: string | undefined
   #view: RunView = { phase: 'starting', steps: [] }
   #pause: Pause | undefined
-  #cancelling: (Identity & { readonly atMs: number }) | undefined
+  #cancelling: (Person & { readonly atMs: number }) | undefined
   /** The person who cancelled the run, if the client named one. */
-  canceller: Identity | undefined
+  canceller: Person | undefined
   #stopped = false
   #decision: Decision | undefined
   #queuedBehind: LockHolder | undefined
@@ -209,7 +209,7 @@ export class RunSession implements Decidable {
     return this.#recovery
   }
 
-  cancelling(person: Identity): void {
+  cancelling(person: Person): void {
     this.#cancelling = { ...person, atMs: Date.now() }
   }
 
@@ -260,7 +260,7 @@ export class RunSession implements Decidable {
     return this.#decision !== undefined
   }
 
-  pause({ by, signer }: Identity, reason: string): void {
+  pause({ by, signer }: Person, reason: string): void {
     this.#pause = { by, ...(signer !== undefined && { signer }), reason, sinceMs: Date.now() }
     this.#refresh()
   }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { type Authority, createAuthority } from '../../../lab/hosts/pki.ts'
+import { type CertificateAuthority, createAuthority } from '../../../lab/hosts/pki.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import type { ClientTls, Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -14,8 +14,8 @@ import { tlsSource } from './tls-files.ts'
 
 let etcd: EtcdProcesses
 let directory: string
-let authority: Authority
-let other: Authority
+let authority: CertificateAuthority
+let other: CertificateAuthority
 const at = (name: string) => join(directory, name)
 const shown = (name: string): ClientTls => ({
   ca: authority.certificate,

@@ -1,9 +1,7 @@
 import { once } from 'node:events'
 import { codeOf } from '../../../audit/record/failure.ts'
 import type { MaySee } from '../../../audit/site/viewer.ts'
-import { inspection, permit, targetOf } from '../../../dsl/policy/permit.ts'
 import { canonicalName } from '../../../dsl/policy/person.ts'
-import { governs } from '../../../dsl/policy/policy.ts'
 import { incidentWorkflow } from '../../../dsl/program/incident.ts'
 import { readRules } from '../../files/read-rules.ts'
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
@@ -83,6 +81,8 @@ that the policy lets them \`look\` at.`,
 /** Reads the policy for each request, so that a person who is removed from it sees nothing more. */
 async function readViewer(environment: NodeJS.ProcessEnv, user: string): Promise<MaySee> {
   const { policy, inventory } = await readRules(environment)
+  const { governs } = await import('../../../dsl/policy/policy.ts')
+  const { inspection, permit, targetOf } = await import('../../../dsl/policy/permit.ts')
   if (!governs(policy))
     throw new UsageError('--user-header needs a policy with "allow" (docs/permissions.md).')
   const person = canonicalName(user, policy.aliases)

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Authority, createAuthority } from '../../../lab/hosts/pki.ts'
+import { type CertificateAuthority, createAuthority } from '../../../lab/hosts/pki.ts'
 import type { HostsWorld } from '../../hosts/world.ts'
 
 export interface Certificates {
@@ -15,7 +15,7 @@ export interface Certificates {
  * path. Without `days` they are valid for a year.
  */
 export async function certificatesFrom(
-  authority: Authority,
+  authority: CertificateAuthority,
   world: HostsWorld,
   directory: string,
   days?: number,
