@@ -28,7 +28,7 @@ export async function loadActions(environment: NodeJS.ProcessEnv): Promise<{
   const catalogue = await builtIn
   const directories = actionDirectories(environment)
   if (directories.length === 0) return { catalogue, problems: [], files: new Map() }
-  const { loadOwn } = await import('../worker/own-actions.ts')
+  const { loadOwn } = await import('../worker/runbooks/own-actions.ts')
   const { actions, problems, broken } = await loadOwn(directories, catalogue)
   const specs = new Map([...catalogue, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   return {

@@ -82,7 +82,7 @@ const runbookNames = async (environment: Environment): Promise<readonly string[]
   (await loadLocalRunbook('', environment)).names
 
 async function inventoryIn(environment: Environment) {
-  const { loadInventory } = await import('../worker/inventory.ts')
+  const { loadInventory } = await import('../worker/inventory/inventory.ts')
   return loadInventory(inventoryFile(undefined, environment))
 }
 

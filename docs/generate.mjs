@@ -14,7 +14,7 @@ const { codesMarkdown } = await import('../dist/dsl/yaml/codes.js')
 const { printProblems } = await import('../dist/dsl/yaml/print.js')
 const { functionsPage } = await import('../dist/dsl/pages/functions-page.js')
 const { referencePages } = await import('../dist/dsl/pages/reference.js')
-const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks.js')
+const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks/runbooks.js')
 const {
   actionJsonSchema,
   alertRulesJsonSchema,

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { compileRunbook } from '../dsl/compile/compile.ts'
-import { libraryOf, ownRunbooks, readRunbooks } from '../worker/runbooks.ts'
+import { libraryOf, ownRunbooks, readRunbooks } from '../worker/runbooks/runbooks.ts'
 import { checkTests } from './check-tests.ts'
 import { currentName } from './former-steps.ts'
 import { readTests } from './read-tests.ts'

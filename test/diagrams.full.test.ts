@@ -6,7 +6,7 @@ import { compileRunbook } from '../dsl/compile/compile.ts'
 import { diagramOf } from '../dsl/pages/page-diagram.ts'
 import { printProblems } from '../dsl/yaml/print.ts'
 import type { Program } from '../dsl/program/program.ts'
-import { findRunbooks, ownRunbooks } from '../worker/runbooks.ts'
+import { findRunbooks, ownRunbooks } from '../worker/runbooks/runbooks.ts'
 import { sampled } from './support/breadth.ts'
 import { browserPath, launchBrowser } from './support/browser.ts'
 

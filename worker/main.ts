@@ -10,11 +10,11 @@ import {
   ConfigurationError,
   type WorkerVariables,
   readConfiguration,
-} from './configuration.ts'
-import { learnSettings } from './known-secrets.ts'
-import { createLog, type WorkerLog } from './log.ts'
+} from './settings/configuration.ts'
+import { learnSettings } from './settings/known-secrets.ts'
+import { createLog, type WorkerLog } from './monitoring/log.ts'
 import { type RunningWorker, startWorker, UnreachableError } from './start-worker.ts'
-import { startWatching, type Watching } from './watching.ts'
+import { startWatching, type Watching } from './monitoring/watching.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
 /**

@@ -3,9 +3,9 @@ import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { durationText } from '../dsl/util/duration.ts'
 import { own } from '../dsl/util/json.ts'
 import type { ActionRequest } from '../workflows/contract/ports.ts'
-import type { WorkerLog } from './log.ts'
-import { type MemberDown, type Takedown, takedownOf } from './members-down.ts'
-import type { AroundStep, StepCall } from './step-hooks.ts'
+import type { WorkerLog } from './monitoring/log.ts'
+import { type MemberDown, type Takedown, takedownOf } from './steps/members-down.ts'
+import type { AroundStep, StepCall } from './steps/step-hooks.ts'
 
 export interface StoppingOptions {
   /** The longest wait for members that are down. */

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { printProblems } from '../../dsl/yaml/print.ts'
-import type { RunbookFound } from '../../worker/runbooks.ts'
+import type { RunbookFound } from '../../worker/runbooks/runbooks.ts'
 import { type Command, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'

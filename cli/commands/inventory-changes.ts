@@ -32,7 +32,7 @@ copy applies in the directory of the inventory. Exit code 2 means that the file 
   async run(invocation) {
     const { flags, terminal, environment } = invocation
     const inventory = inventoryFile(flags.text('inventory'), environment)
-    const { readCurrentInventory, requireAgreement } = await import('../../worker/inventory-kept.ts')
+    const { readCurrentInventory, requireAgreement } = await import('../../worker/inventory/kept.ts')
     const { patchFor } = await import('../files/inventory-patch.ts')
     return withRecord(invocation, async (record) => {
       const now = await readCurrentInventory(inventory, record)
@@ -70,8 +70,8 @@ changes no file and no host.`,
     const { positionals, flags, terminal, environment } = invocation
     const [cluster = ''] = positionals
     const inventory = inventoryFile(flags.text('inventory'), environment)
-    const { readCurrentInventory } = await import('../../worker/inventory-kept.ts')
-    const { inventoryLog } = await import('../../worker/inventory-log.ts')
+    const { readCurrentInventory } = await import('../../worker/inventory/kept.ts')
+    const { inventoryLog } = await import('../../worker/inventory/log.ts')
     const write = flags.on('yes')
     return withRecord(
       invocation,

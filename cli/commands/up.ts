@@ -208,7 +208,7 @@ export interface Keeping {
 
 /** Prints the addresses of a stack, writes them for other commands, and waits for Ctrl-C. */
 export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
-  const { loadInventory } = await import('../../worker/inventory.ts')
+  const { loadInventory } = await import('../../worker/inventory/inventory.ts')
   const { announcement } = await import('../stack-servers.ts')
   const inventory = await loadInventory(stack.lab.inventory)
   const up: Up = {

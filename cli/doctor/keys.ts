@@ -2,8 +2,8 @@ import { accessSync, constants } from 'node:fs'
 import { tlsSource } from '../../activities/etcd/client/tls-files.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
-import type { Channels } from '../../worker/channels.ts'
-import { secretPlaces, tooOpenRemedy, whyTooOpen } from '../../worker/secret-files.ts'
+import type { Channels } from '../../worker/notifications/channels.ts'
+import { secretPlaces, tooOpenRemedy, whyTooOpen } from '../../worker/settings/secret-files.ts'
 import { asSaid, type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('keys')

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { errorCodeOf } from '../../dsl/util/text.ts'
-import type { Channels, NoticeChannel } from '../../worker/channels.ts'
-import { notifyChannels } from '../../worker/notify.ts'
+import type { Channels, NoticeChannel } from '../../worker/notifications/channels.ts'
+import { notifyChannels } from '../../worker/notifications/notify.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('notices')

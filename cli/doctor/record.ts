@@ -9,7 +9,7 @@ import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
-import type { Configuration } from '../../worker/configuration.ts'
+import type { Configuration } from '../../worker/settings/configuration.ts'
 import { asSaid, type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('record')

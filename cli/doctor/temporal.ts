@@ -5,7 +5,7 @@ import { catalogueId } from '../../dsl/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { versionOfWorker } from '../../dsl/util/worker-identity.ts'
-import { attributeNames, commandFor } from '../../worker/search-attributes.ts'
+import { attributeNames, commandFor } from '../../worker/monitoring/search-attributes.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
 /** gRPC's status codes. */

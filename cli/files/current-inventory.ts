@@ -1,8 +1,8 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
-import { loadInventory } from '../../worker/inventory.ts'
-import { readCurrentInventory, requireAgreement } from '../../worker/inventory-kept.ts'
-import { formerKeys } from '../../worker/inventory-keys.ts'
+import { loadInventory } from '../../worker/inventory/inventory.ts'
+import { readCurrentInventory, requireAgreement } from '../../worker/inventory/kept.ts'
+import { formerKeys } from '../../worker/inventory/keys.ts'
 import { hasRecord, type RecordChoice, withRecord } from '../record.ts'
 
 export type SeenInventory =

@@ -12,8 +12,8 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 import { blockYaml } from '../../dsl/yaml/write-yaml.ts'
 import { toJson } from '../../dsl/yaml/yaml-node.ts'
-import { loadInventory } from '../../worker/inventory.ts'
-import { invalidFile } from '../../worker/settings-file.ts'
+import { loadInventory } from '../../worker/inventory/inventory.ts'
+import { invalidFile } from '../../worker/settings/settings-file.ts'
 
 /** An inventory that may not exist yet. */
 export interface PresentInventory {

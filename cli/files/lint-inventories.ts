@@ -4,7 +4,7 @@ import { readInventoryDirectory } from '../../dsl/inventory/inventory-file.ts'
 import { type InventoryText, readPart } from '../../dsl/inventory/inventory-parts.ts'
 import type { Problem } from '../../dsl/yaml/problem.ts'
 import { entryOf } from '../../dsl/yaml/yaml-node.ts'
-import { filesOfDirectory, isInventoryName, readChanged } from '../../worker/inventory-files.ts'
+import { filesOfDirectory, isInventoryName, readChanged } from '../../worker/inventory/files.ts'
 import { setting } from '../setting.ts'
 
 /** True if a file is a part of the directory in `QUORATE_INVENTORY`, whatever it contains. */

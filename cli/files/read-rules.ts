@@ -9,7 +9,7 @@ export async function readRules(
   environment: NodeJS.ProcessEnv,
   flags?: Flags,
 ): Promise<{ readonly policy: Policy; readonly inventory: Inventory }> {
-  const { loadPolicy } = await import('../../worker/policy.ts')
+  const { loadPolicy } = await import('../../worker/settings/policy.ts')
   const { seeInventory } = await import('./current-inventory.ts')
   const policy = await loadPolicy(flags?.text('policy') ?? setting(environment, 'QUORATE_POLICY'))
   if (policy === undefined)

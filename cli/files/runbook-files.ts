@@ -3,7 +3,7 @@ import { loadActionSpecs } from '../action-specs.ts'
 import { directoriesIn } from './directories-in.ts'
 import { joinedUp } from '../home.ts'
 import type { Library } from '../../dsl/compile/compiler.ts'
-import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks.ts'
+import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks/runbooks.ts'
 
 /** Finds the runbooks of the package, of `QUORATE_RUNBOOKS` and of more directories, and compiles them. */
 export async function loadLocalRunbooks(
@@ -11,7 +11,7 @@ export async function loadLocalRunbooks(
   more: readonly string[] = [],
 ): Promise<readonly RunbookFound[]> {
   const catalogue = await loadActionSpecs(environment)
-  const { findRunbooks } = await import('../../worker/runbooks.ts')
+  const { findRunbooks } = await import('../../worker/runbooks/runbooks.ts')
   const directories = [...(await directoriesOf(environment)), ...more.map((directory) => resolve(directory))]
   return findRunbooks(directories, catalogue)
 }
@@ -21,7 +21,7 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
   let cache: { readonly key: string; readonly found: readonly RunbookFound[] } | undefined
   return async () => {
     const catalogue = await loadActionSpecs(environment)
-    const { compiled, isRunbook, libraryOf, readRunbooks } = await import('../../worker/runbooks.ts')
+    const { compiled, isRunbook, libraryOf, readRunbooks } = await import('../../worker/runbooks/runbooks.ts')
     const sources = await readRunbooks(await directoriesOf(environment))
     const key = JSON.stringify(sources)
     if (cache?.key === key) return cache.found
@@ -41,7 +41,8 @@ export async function loadLocalRunbook(
   readonly texts: ReadonlyMap<string, string>
 }> {
   const catalogue = await loadActionSpecs(environment)
-  const { compiled, isRunbook, libraryOf, readRunbooks, textsOf } = await import('../../worker/runbooks.ts')
+  const { compiled, isRunbook, libraryOf, readRunbooks, textsOf } =
+    await import('../../worker/runbooks/runbooks.ts')
   const sources = await readRunbooks(await directoriesOf(environment))
   const runbooks = sources.filter(isRunbook)
   const source = runbooks.find((source) => source.name === name)
@@ -72,7 +73,7 @@ export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
   return async (paths) => {
     const catalogue = await loadActionSpecs(environment)
     const { compiled, libraryOf, readRunbook, readRunbooks, textsOf } =
-      await import('../../worker/runbooks.ts')
+      await import('../../worker/runbooks/runbooks.ts')
     const all = (everywhere ??= await readRunbooks(await directoriesOf(environment)))
     const files: RunbookFound[] = []
     for (const path of paths) {
@@ -90,7 +91,7 @@ export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
 }
 
 async function directoriesOf(environment: NodeJS.ProcessEnv): Promise<readonly string[]> {
-  const { ownRunbooks } = await import('../../worker/runbooks.ts')
+  const { ownRunbooks } = await import('../../worker/runbooks/runbooks.ts')
   const list = environment['QUORATE_RUNBOOKS'] ?? joinedUp(environment)?.runbooks ?? ''
   return [ownRunbooks(), ...directoriesIn(list)]
 }

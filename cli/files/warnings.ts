@@ -4,7 +4,7 @@ import type { Program } from '../../dsl/program/program.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import type { Problem } from '../../dsl/yaml/problem.ts'
 import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
-import { filesOfDirectory } from '../../worker/inventory-files.ts'
+import { filesOfDirectory } from '../../worker/inventory/files.ts'
 import { loadActions } from '../action-specs.ts'
 import { inventoryFile } from './inventory-file.ts'
 

@@ -4,7 +4,7 @@ import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import { loadInventory } from '../../worker/inventory.ts'
+import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { actionRunner } from '../support/lab-actions.ts'
 
 /** Actions on the cluster `demo` of a lab, without Temporal. */

@@ -34,7 +34,7 @@ const alert = { routing_key: z.string().length(32), dedup_key: characters(255) }
 
 /**
  * Stand-ins for the services that take notices, which cannot run here. Each accepts only what its documentation
- * describes, and refuses unknown fields. The sources are in `worker/notice-formats.ts`.
+ * describes, and refuses unknown fields. The sources are in `worker/notifications/notice-formats.ts`.
  */
 const services = {
   slack: {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { LogFields } from '../../worker/log.ts'
+import type { LogFields } from '../../worker/monitoring/log.ts'
 
 export type LogLine = LogFields & Readonly<Record<'time' | 'level' | 'message', string>>
 

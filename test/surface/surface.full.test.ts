@@ -8,7 +8,7 @@ import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import { currentName } from '../../runbook-tests/former-steps.ts'
 import { matchesStep } from '../../runbook-tests/step-names.ts'
-import { findRunbooks, ownRunbooks } from '../../worker/runbooks.ts'
+import { findRunbooks, ownRunbooks } from '../../worker/runbooks/runbooks.ts'
 import { releases } from '../versions.mjs'
 
 /**

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
-import { readChannels } from '../../worker/channels.ts'
+import { readChannels } from '../../worker/notifications/channels.ts'
 import { createServer, type Server } from 'node:http'
 import { notify, program, template, uses } from '../../test/replay/build.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'

@@ -28,7 +28,7 @@ import {
 import { decisionStatement } from '../../dsl/policy/signed.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import { searchAttributes } from '../../worker/search-attributes.ts'
+import { searchAttributes } from '../../worker/monitoring/search-attributes.ts'
 import type { RunResult, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import { campaignTest } from '../../test/support/breadth.ts'
 

@@ -3,7 +3,7 @@ import { proxyActivities } from '@temporalio/workflow'
 import type { LockMemo, MarksFound, MarksRequest } from '../contract/lock.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 
-/** The marks on a cluster's hosts, by which a run sees those of other Temporal servers. `worker/marks.ts` keeps them. */
+/** The marks on a cluster's hosts, by which a run sees those of other Temporal servers. `worker/locks/marks.ts` keeps them. */
 
 type MarkActivities = { readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound> }
 

@@ -70,9 +70,9 @@ async function collected(where: Where, invocation: Invocation) {
 async function knownSecrets({ environment }: Invocation): Promise<Redactor> {
   const [{ learnInventory, learnSettings }, { readConfiguration }, { loadInventory }, { secrets }] =
     await Promise.all([
-      import('../../../worker/known-secrets.ts'),
-      import('../../../worker/configuration.ts'),
-      import('../../../worker/inventory.ts'),
+      import('../../../worker/settings/known-secrets.ts'),
+      import('../../../worker/settings/configuration.ts'),
+      import('../../../worker/inventory/inventory.ts'),
       import('../../../activities/common/redact/secrets.ts'),
     ])
   learnSettings(environment, readConfiguration(environment))

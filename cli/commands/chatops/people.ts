@@ -58,7 +58,7 @@ NAME must have a role in the policy. Run this command on the machine of the gate
 
 /** Throws `UsageError` if no role of the policy has the name, because it is probably misspelt. */
 async function requireKnown(name: string, environment: NodeJS.ProcessEnv): Promise<void> {
-  const { loadPolicy } = await import('../../../worker/policy.ts')
+  const { loadPolicy } = await import('../../../worker/settings/policy.ts')
   const policy = await loadPolicy(setting(environment, 'QUORATE_POLICY'))
   if (policy === undefined) return
   const known = [...new Set(Object.values(policy.roles).flat())]

@@ -100,7 +100,7 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
       return inventoryIfKnown(file, environment)
     },
     async policy() {
-      const { loadPolicy } = await import('../../../worker/policy.ts')
+      const { loadPolicy } = await import('../../../worker/settings/policy.ts')
       const loaded = await loadPolicy(policy)
       if (loaded && (loaded.allow ?? loaded.chat)) return loaded
       throw new UsageError(

@@ -43,7 +43,7 @@ async function runShell(
 ): Promise<void> {
   const { createBinaryFinder } = await import('../../../lab/programs/binaries.ts')
   const { startTemporal } = await import('../../../lab/temporal.ts')
-  const { attributeNames } = await import('../../../worker/search-attributes.ts')
+  const { attributeNames } = await import('../../../worker/monitoring/search-attributes.ts')
   const { onlyServer, startWorkerProcess } = await import('../../worker-process.ts')
   const home = join(directory, 'home')
   rmSync(home, { recursive: true, force: true })

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml'
 import { createHosts, type Hosts, type HostsOptions } from '../../../activities/host/ssh/hosts.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
-import { loadInventory } from '../../../worker/inventory.ts'
+import { loadInventory } from '../../../worker/inventory/inventory.ts'
 import { actingOn } from '../../hosts/acting.ts'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
@@ -135,7 +135,7 @@ describeOnHosts('logins', () => {
     await hostWith({ transport: 'openssh' }, 'h3')
     const program = `
       import { createHosts } from './dist/activities/host/ssh/hosts.js'
-      import { loadInventory } from './dist/worker/inventory.js'
+      import { loadInventory } from './dist/worker/inventory/inventory.js'
       await createHosts(await loadInventory(process.argv[1])).host('h3').exec({ argv: ['sleep', '20'] })`
     const worker = spawn(process.execPath, [
       '--input-type=module',

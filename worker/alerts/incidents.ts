@@ -1,0 +1,86 @@
+import { InputError } from '../../activities/common/failure.ts'
+import { clusterNamed } from '../../activities/common/look-up.ts'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import { alertNames } from '../../dsl/alerts/alert.ts'
+import { inspection, targetOf } from '../../dsl/policy/permit.ts'
+import { admit } from '../admission/admit.ts'
+import { identifyAlerts } from '../admission/identify.ts'
+import { incidentWorkflow } from '../../dsl/program/incident.ts'
+import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
+import { compileRunbook } from '../../dsl/compile/compile.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { CureFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
+import type { LoadedRun } from '../../workflows/contract/run-api.ts'
+import { type BeginOptions, withContext } from '../start/begin-run.ts'
+import { compiledOnce, hashOf } from '../start/load.ts'
+import { recordBeginning } from '../record/put-on-record.ts'
+import { readRunbooks } from '../runbooks/runbooks.ts'
+
+/** Records the beginning of an incident, with its alerts. Throws `InputError` for an unknown cluster. */
+export async function beginIncident(
+  { run, cluster, alerts: given }: IncidentLoadRequest,
+  options: BeginOptions,
+): Promise<LoadedRun> {
+  const { environment, catalogue } = options
+  const { alerts } = secrets.json({ alerts: given.map(({ signature: _signature, ...alert }) => alert) })
+  const proven = await identifyAlerts(options.authority, await options.policy(), {
+    run,
+    cluster,
+    alerts: given,
+  })
+  const starter = { ...proven, by: secrets.text(proven.by) }
+  const inventory = await environment.inventory()
+  let kind: string | undefined
+  try {
+    ;({ kind } = clusterNamed(inventory, cluster))
+  } catch (error) {
+    throw new InputError(
+      `The alert ${alertNames(alerts)} gets no diagnosis. ${messageOf(error)} Correct its label, or add a selector to the rules for alerts.`,
+    )
+  }
+  const program = {
+    ...diagnosis(kind === undefined ? 'etcd.survey' : 'cluster.inspect', catalogue),
+    name: incidentWorkflow,
+    title: `Alert ${alertNames(alerts)}`,
+  }
+  const loaded = { program, inputs: { cluster }, hash: hashOf(program) }
+  const begun = { ...(await withContext(loaded, run, starter, options)), alerts }
+  const target = targetOf({ runbook: inspection, clusters: [cluster] }, inventory)
+  const admission = await admit(options.authority, {
+    run,
+    starter,
+    loaded: begun,
+    given: {},
+    target,
+    inventory,
+    catalogue,
+  })
+  return recordBeginning(admission, { run }, options)
+}
+
+function diagnosis(action: string, catalogue: Catalogue): Program {
+  const text = `runbook: 1
+name: incident
+title: Alert
+inputs:
+  cluster: { type: cluster, description: The cluster of the alert }
+cluster: \${{ inputs.cluster }}
+steps:
+  - { id: diagnosis, uses: ${action} }
+`
+  const compiled = compileRunbook({ file: 'incident.yaml', text, catalogue })
+  if (!compiled.ok) throw new Error(`The diagnosis is invalid: ${compiled.problems[0]?.message}`)
+  return compiled.value
+}
+
+/** Throws `InputError` for an unknown or invalid runbook. */
+export async function readCureFacts(
+  runbook: string,
+  { runbooks, catalogue }: BeginOptions,
+): Promise<CureFacts> {
+  const { program, hash } = compiledOnce(runbook, await readRunbooks(runbooks), catalogue)
+  const needsPerson = whyNotUnattended(program, catalogue)
+  return { hash, takesCluster: Object.hasOwn(program.inputs, 'cluster'), ...(needsPerson && { needsPerson }) }
+}

@@ -1,0 +1,163 @@
+import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import type { Environment } from '../../activities/engine/action/environment.ts'
+import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
+import { silencesFor } from '../../dsl/alerts/silence.ts'
+import { own, recordOf } from '../../dsl/util/json.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { ActionRequest } from '../../workflows/contract/ports.ts'
+import type { RunStatus } from '../../workflows/contract/run-api.ts'
+import { loadAlertRules } from './alert-rules.ts'
+import { type Alertmanager, openAlertmanagers, type KeptSilence } from './alertmanager.ts'
+import { answerWithin } from '../monitoring/answer-within.ts'
+import type { AroundStep } from '../steps/step-hooks.ts'
+
+const lastsMs = 2 * 60_000
+const lookEveryMs = 15_000
+
+/** The comment of a silence says whose it is, so that every worker can renew or end it. */
+interface Owner {
+  readonly member: string
+  readonly cluster: string
+  readonly key: string
+  readonly run: string
+}
+
+const commentOf = ({ member, cluster, key, run }: Owner): string =>
+  `Planned work on ${member} of ${cluster} (${key}) by the run ${run}`
+
+function ownerOf({ comment }: KeptSilence): Owner | undefined {
+  const [, member, cluster = '', key = '', run = ''] =
+    /^Planned work on (\S+) of (\S+) \((\S+)\) by the run (.+)$/s.exec(comment) ?? []
+  return member === undefined ? undefined : { member, cluster, key, run }
+}
+
+export interface SilenceOptions {
+  /** The file of rules for alerts. */
+  readonly file: string
+  readonly client: Client
+  readonly environment: Environment
+  readonly say: (line: string) => void
+}
+
+/** Silences the alerts of a member while a run disrupts it. A run never depends on that. */
+export class Silences {
+  readonly #options: SilenceOptions
+  /** The comments of the silences whose steps run on this worker. */
+  readonly #working = new Set<string>()
+  readonly #failures = new Map<string, string>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(options: SilenceOptions) {
+    this.#options = options
+  }
+
+  readonly hook: AroundStep = async ({ action, request }, perform) => {
+    const comment =
+      action.effect === 'disrupt' ? await this.#begin(request).catch(this.#report('the rules')) : undefined
+    if (comment === undefined) return perform()
+    this.#working.add(comment)
+    return perform().finally(() => this.#working.delete(comment))
+  }
+
+  keep(): this {
+    this.#timer = setInterval(() => void this.#tend(), lookEveryMs).unref()
+    return this
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer)
+  }
+
+  /** Renews the silences of members that are down as planned, and ends those of runs that have failed or ended. */
+  async #tend(): Promise<void> {
+    await this.#inEach(async (manager) => {
+      const groups = new Map<string, readonly KeptSilence[]>()
+      for (const one of await manager.silences())
+        groups.set(one.comment, [...(groups.get(one.comment) ?? []), one])
+      for (const silences of groups.values()) await this.#tendTo(manager, silences)
+    }).catch(this.#report('the rules'))
+  }
+
+  async #begin({ run, with: input }: ActionRequest): Promise<string | undefined> {
+    const { file, environment } = this.#options
+    const [rules, inventory] = [await loadAlertRules(file), await environment.inventory()]
+    const { host: onHost, member: named, cluster: given } = recordOf(input)
+    const cluster = own(inventory.clusters, (typeof given === 'string' && given) || run.cluster || '')
+    const [member, host] =
+      Object.entries(cluster?.members ?? {}).find(([name, on]) => on === onHost || name === named) ?? []
+    if (cluster === undefined || member === undefined || host === undefined) return undefined
+    const comment = commentOf({ member, cluster: cluster.name, key: run.key, run: run.id })
+    await this.#inEach(async (manager) => {
+      const untilMs = Date.now() + lastsMs
+      const there = (await manager.silences()).filter((one) => one.comment === comment)
+      const wanted = silencesFor(rules, inventory, cluster, host)
+      if (there.length >= wanted.length) await Promise.all(there.map((one) => manager.renew(one, untilMs)))
+      else await Promise.all(wanted.map((matchers) => manager.add(matchers, comment, untilMs)))
+    })
+    return comment
+  }
+
+  async #tendTo(manager: Alertmanager, silences: readonly KeptSilence[]): Promise<void> {
+    const [first] = silences
+    const owner = first && ownerOf(first)
+    if (owner === undefined) return
+    // Without an answer from Temporal no run goes on, and the silence expires.
+    const state = await answerWithin(5000, () => this.#stateOf(owner)).catch(() => 'unknown' as const)
+    if (state === 'unknown') return
+    if (state === 'works') {
+      if (this.#working.has(commentOf(owner)) || !(await this.#isHealthy(owner)))
+        await Promise.all(silences.map((one) => manager.renew(one, Date.now() + lastsMs)))
+      return
+    }
+    // Prometheus resolves an alert some time after the member is back.
+    const muting = state === 'done' ? await manager.muting() : new Set()
+    await Promise.all(silences.filter(({ id }) => !muting.has(id)).map((one) => manager.end(one)))
+  }
+
+  /** `unknown` is also the run of another Quorate that uses the same Alertmanager. */
+  async #stateOf({ run, key }: Owner): Promise<'works' | 'done' | 'failed' | 'unknown'> {
+    const handle = this.#options.client.workflow.getHandle(run)
+    try {
+      const { raw, status } = await handle.describe()
+      if (raw.workflowExecutionInfo?.firstRunId !== key) return 'unknown'
+      if (status.name !== 'RUNNING') return status.name === 'COMPLETED' ? 'done' : 'failed'
+    } catch (error) {
+      if (error instanceof WorkflowNotFoundError) return 'unknown'
+      throw error
+    }
+    const { waiting } = (await handle.query<RunStatus>('status')).view
+    return waiting !== undefined && waiting.approval === undefined ? 'failed' : 'works'
+  }
+
+  #isHealthy({ run: id, key, cluster, member }: Owner): Promise<boolean> {
+    return answerWithin(10_000, async (signal) => {
+      const run = { id, key, runbook: '', hash: '', cluster }
+      const seen = await (
+        await createReadingContext(this.#options.environment, { run }, signal)
+      ).members(cluster)
+      return seen.some(({ name, healthy }) => name === member && healthy)
+    }).catch(() => false)
+  }
+
+  async #inEach(work: (manager: Alertmanager) => Promise<void>): Promise<void> {
+    const { file } = this.#options
+    const managers = await openAlertmanagers(await loadAlertRules(file), file)
+    this.#failures.delete('the rules')
+    await Promise.all(
+      managers.map((manager) =>
+        work(manager).then(() => void this.#failures.delete(manager.url), this.#report(manager.url)),
+      ),
+    )
+  }
+
+  /** Logs a failure once, until it changes. */
+  #report(subject: string): (error: unknown) => undefined {
+    return (error) => {
+      const why = messageOf(error)
+      if (this.#failures.get(subject) !== why)
+        this.#options.say(`Alerts of planned work are not silenced, because of ${subject}: ${why}`)
+      this.#failures.set(subject, why)
+      return undefined
+    }
+  }
+}

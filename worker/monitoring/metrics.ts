@@ -1,0 +1,164 @@
+import type { RunRow } from '../../audit/record/store.ts'
+import { packageVersion } from '../../activities/common/package-root.ts'
+import type { WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
+import { isReady, type WorkerHealth } from './health.ts'
+import type { OpenRunSeen } from '../locks/open-runs.ts'
+import type { UpkeepFact } from '../record/upkeep.ts'
+
+export type WorkerMetrics = Awaited<ReturnType<typeof createWorkerMetrics>>
+
+/** What the gauges show. What is undefined is unknown, and has no samples. */
+export interface GaugedState {
+  readonly health: WorkerHealth
+  readonly clusters: readonly Cluster[]
+  readonly facts: readonly UpkeepFact[] | undefined
+  readonly runs: readonly OpenRunSeen[] | undefined
+  /** For each cluster with a continuous backup, the time up to which each place is whole. */
+  readonly changes?: ReadonlyMap<string, WholeTimes> | undefined
+  readonly breakGlass: boolean
+}
+
+/** Creates the metrics of a worker, for Prometheus. `docs/monitor.md` lists them. */
+export async function createWorkerMetrics() {
+  // A worker that does not listen starts sooner without it.
+  const { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } = await import('prom-client')
+  const registry = new Registry()
+  collectDefaultMetrics({ register: registry })
+  // Prometheus keeps this ending for counters. Each of the three has a twin without it.
+  for (const name of ['handles', 'requests', 'resources'])
+    registry.removeSingleMetric(`nodejs_active_${name}_total`)
+  const of = (name: string, help: string, labelNames: readonly string[]) => ({
+    name: `quorate_${name}`,
+    help,
+    labelNames,
+    registers: [registry],
+  })
+  const counter = (name: string, help: string, ...labels: string[]) => new Counter(of(name, help, labels))
+  const seconds = (name: string, help: string, buckets: number[], ...labels: string[]) =>
+    new Histogram({ ...of(name, help, labels), buckets })
+  const gauges: { reset(): void }[] = []
+  const gauge = (name: string, help: string, ...labels: string[]) => {
+    const made = new Gauge(of(name, help, labels))
+    gauges.push(made)
+    return made
+  }
+  const [short, long] = [
+    [0.005, 0.025, 0.1, 0.5, 2.5, 10, 60],
+    [0.1, 1, 5, 30, 120, 600, 3600, 14_400],
+  ]
+
+  const runsEnded = counter('runs_ended_total', 'Runs that have ended, on any worker.', 'runbook', 'outcome')
+  const runTime = seconds('run_duration_seconds', 'Time from the start of a run to its end.', long, 'runbook')
+  const steps = counter('steps_total', 'Attempts at steps on this worker.', 'action', 'outcome')
+  const stepTime = seconds('step_duration_seconds', 'Time of an attempt at a step.', long, 'action')
+  const commands = counter('ssh_commands_total', 'Commands and jobs for hosts.', 'host', 'outcome')
+  const commandTime = seconds('ssh_command_duration_seconds', 'Time of a command or a job.', short, 'kind')
+  const writes = counter('record_writes_total', 'Writes to the record by steps and runs.', 'outcome')
+  const writeTime = seconds('record_write_duration_seconds', 'Time of a write to the record.', short)
+  for (const outcome of ['done', 'failed']) writes.inc({ outcome }, 0)
+
+  const info = gauge('worker_info', 'The version of the worker.', 'version')
+  const ready = gauge('worker_ready', '1 if /readyz answers 200.')
+  const up = gauge('worker_check_ok', '1 if the latest check passed.', 'check')
+  const read = gauge(
+    'worker_knows',
+    '1 if the open runs, or the facts about clusters, could be read.',
+    'what',
+  )
+  const breakGlass = gauge('record_break_glass', '1 if QUORATE_AUDIT_BREAK_GLASS is set.')
+  const open = gauge('runs_open', 'Open runs of all workers.', 'runbook', 'cluster', 'state')
+  const waits = gauge('run_wait_seconds', 'The longest present wait for a person.', 'runbook', 'cluster')
+  const cluster = gauge('cluster_info', 'A cluster of the inventory.', 'cluster', 'kind', 'tls')
+  const ages = {
+    backup: gauge('cluster_backup_age_seconds', 'Age of the last good backup.', 'cluster'),
+    drill: gauge('cluster_drill_age_seconds', 'Time since the last good drill.', 'cluster'),
+    certificates: gauge(
+      'cluster_certificates_read_age_seconds',
+      'Time since all certificates were read.',
+      'cluster',
+    ),
+    failure: gauge('cluster_failure_age_seconds', 'Time since a run on the cluster ended badly.', 'cluster'),
+  }
+  const daysLeft = gauge(
+    'cluster_certificate_days_left',
+    'Days until the first certificate expires.',
+    'cluster',
+  )
+  const continuous = gauge('cluster_changes_info', 'A place of a continuous backup.', 'cluster', 'place')
+  const lag = gauge(
+    'cluster_changes_lag_seconds',
+    'Time since the continuous backup was whole.',
+    'cluster',
+    'place',
+  )
+  const version = packageVersion()
+  const runbookLabel = boundedLabel()
+
+  function show({ health, clusters, facts, runs, ...state }: GaugedState, nowMs: number): void {
+    for (const one of gauges) one.reset()
+    info.set({ version }, 1)
+    ready.set(Number(isReady(health)))
+    for (const [check, works] of health.works) up.set({ check }, Number(works))
+    read.set({ what: 'runs' }, Number(runs !== undefined))
+    read.set({ what: 'clusters' }, Number(facts !== undefined))
+    breakGlass.set(Number(state.breakGlass))
+    for (const { name, kind = 'etcd', etcd } of clusters) {
+      const tls = Object.values(etcd).some(({ scheme, peerScheme }) => [scheme, peerScheme].includes('https'))
+      cluster.set({ cluster: name, kind, tls: String(tls) }, 1)
+    }
+    for (const { name, backup } of clusters)
+      for (const { host: place, readOnly } of backup?.continuous ? backup.places : []) {
+        if (place === undefined || readOnly) continue
+        continuous.set({ cluster: name, place }, 1)
+        const wholeMs = state.changes?.get(name)?.[place]
+        if (wholeMs !== undefined) lag.set({ cluster: name, place }, Math.max(0, nowMs - wholeMs) / 1000)
+      }
+    const names = new Set(clusters.map(({ name }) => name))
+    for (const { kind, cluster: name, atMs, endsMs } of facts?.filter((one) => names.has(one.cluster)) ??
+      []) {
+      ages[kind].set({ cluster: name }, (nowMs - atMs) / 1000)
+      if (endsMs !== undefined) daysLeft.set({ cluster: name }, (endsMs - nowMs) / 86_400_000)
+    }
+    // The longest wait is set last.
+    for (const run of (runs ?? []).toSorted((a, b) => (b.waitsSinceMs ?? 0) - (a.waitsSinceMs ?? 0))) {
+      const labels = {
+        runbook: runbookLabel(run.runbook),
+        cluster: names.has(run.cluster) ? run.cluster : '',
+      }
+      open.inc({ ...labels, state: run.state })
+      if (run.waitsSinceMs !== undefined) waits.set(labels, (nowMs - run.waitsSinceMs) / 1000)
+    }
+  }
+
+  return {
+    runEnded({ began, ended }: RunRow): void {
+      if (ended === undefined || ended.outcome === 'planned') return
+      const runbook = runbookLabel(began?.runbook ?? 'unknown')
+      runsEnded.inc({ runbook, outcome: ended.outcome })
+      runTime.observe({ runbook }, (ended.endedMs - ended.startedMs) / 1000)
+    },
+    step(action: string, outcome: string, ms: number): void {
+      steps.inc({ action, outcome })
+      stepTime.observe({ action }, ms / 1000)
+    },
+    command({ host, kind }: Readonly<Record<'host' | 'kind', string>>, outcome: string, ms: number): void {
+      commands.inc({ host, outcome })
+      commandTime.observe({ kind }, ms / 1000)
+    },
+    write(outcome: 'done' | 'failed', ms: number): void {
+      writes.inc({ outcome })
+      writeTime.observe(ms / 1000)
+    },
+    text(state: GaugedState, nowMs = Date.now()): Promise<string> {
+      show(state, nowMs)
+      return registry.metrics()
+    },
+  }
+}
+
+/** Returns a function that keeps the first 500 values of a label, and makes `other` of the rest. */
+function boundedLabel(): (value: string) => string {
+  const seen = new Set<string>()
+  return (value) => ((seen.size < 500 ? seen.add(value) : seen).has(value) ? value : 'other')
+}

@@ -1,0 +1,84 @@
+import { ApplicationFailure } from '@temporalio/common'
+import type { RecordPort } from '../../activities/engine/action/record.ts'
+import type { NewEvent } from '../../audit/record/event.ts'
+import type { RunRow } from '../../audit/record/store.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { afterColon, messageOf } from '../../dsl/util/text.ts'
+import type { LogFields, WorkerLog } from './log.ts'
+import type { AroundStep } from '../steps/step-hooks.ts'
+
+export type StepOutcome = 'done' | 'failed' | 'refused' | 'unknown' | 'interrupted'
+
+/** Returns how a step ended that has thrown. `interrupted` is a cancel, or the end of its worker. */
+export function stepOutcomeOf(error: unknown): StepOutcome {
+  const { kind } = recordOf(error instanceof ApplicationFailure ? error.details?.[0] : undefined)
+  return kind === 'failed' || kind === 'refused' || kind === 'unknown' ? kind : 'interrupted'
+}
+
+/** Logs the end of each step, and the beginning of those that change something or wait. Inputs and outputs stay out. */
+export const logSteps =
+  (log: WorkerLog): AroundStep =>
+  async ({ action, request, attempt }, perform) => {
+    const { run, step, summary = action.name, gate } = request
+    const text = (name: string) => [request.with[name]].find((value) => typeof value === 'string')
+    const about: LogFields = {
+      run: run.id,
+      runbook: run.runbook,
+      cluster: run.cluster ?? text('cluster'),
+      step,
+      action: action.name,
+      host: text('host'),
+      attempt,
+    }
+    const startMs = performance.now()
+    const ended = (outcome: StepOutcome, why = ''): void => {
+      const ms = Math.round(performance.now() - startMs)
+      const message = `${summary}: ${outcome} after ${elapsed(ms)}${afterColon(why)}`
+      log(outcome === 'done' ? 'info' : 'warn', message, { ...about, outcome, ms })
+    }
+    if (action.effect !== 'read' || gate) log('info', `${summary}: begun`, about)
+    try {
+      const output = await perform()
+      ended('done')
+      return output
+    } catch (error) {
+      ended(stepOutcomeOf(error), messageOf(error))
+      throw error
+    }
+  }
+
+/** Returns a record that also logs the beginning of a run, its questions and the decisions of people. */
+export const logEvents = (record: RecordPort, log: WorkerLog): RecordPort => ({
+  putBlob: (content) => record.putBlob(content),
+  async append(events) {
+    await record.append(events)
+    for (const event of events) logEvent(event, log)
+  },
+})
+
+function logEvent(event: NewEvent, log: WorkerLog): void {
+  const { workflow: run, step } = event
+  if (event.name === 'run.began') {
+    const { runbook, cluster, by } = event.data
+    log('info', `${runbook} was started by ${by}`, { run, runbook, cluster })
+  }
+  if (event.name === 'person.asked') log('warn', 'The run waits for a person', { run, step })
+  if (event.name === 'person.decided') {
+    const { decision, by } = recordOf(event.data.entry)
+    log('info', `${String(by)} has decided: ${String(decision)}`, { run, step })
+  }
+}
+
+export function logRunEnd({ workflow: run, began, ended }: RunRow, log: WorkerLog): void {
+  if (ended === undefined) return
+  const { outcome, message, startedMs, endedMs } = ended
+  const isWell = outcome === 'done' || outcome === 'planned'
+  log(isWell ? 'info' : 'warn', `The run has ended: ${outcome}${afterColon(isWell ? '' : message)}`, {
+    run,
+    runbook: began?.runbook,
+    cluster: began?.cluster,
+    outcome,
+    ms: endedMs - startedMs,
+  })
+}

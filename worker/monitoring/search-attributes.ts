@@ -1,0 +1,78 @@
+import type { NativeConnection } from '@temporalio/worker'
+import { cloudUi } from '../../dsl/pages/run-page.ts'
+import type { TemporalSettings } from '../settings/configuration.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+
+/** `INDEXED_VALUE_TYPE_KEYWORD` of Temporal's API, temporal/api/enums/v1/common.proto. */
+const keyword = 2
+
+export const attributeNames = ['QuorateCluster', 'QuorateRunbook', 'QuorateState', 'QuorateBy']
+
+export interface SearchAttributes {
+  /** Returns true if the server has all search attributes. */
+  known(): Promise<boolean>
+  /** Creates the missing ones. If that fails, returns advice for a person. */
+  register(): Promise<string | undefined>
+}
+
+/** The search attributes for lists of runs. They are optional: runs work without them. */
+export function searchAttributes(
+  connection: NativeConnection,
+  { namespace, address }: Pick<TemporalSettings, 'namespace' | 'address'>,
+): SearchAttributes {
+  let allThere = false
+  // Temporal Cloud does not let workers use the operator service. Every server refuses a query for an unknown attribute.
+  const isUnknown = (name: string): Promise<boolean> =>
+    connection.workflowService.countWorkflowExecutions({ namespace, query: `${name} = "-"` }).then(
+      () => false,
+      () => true,
+    )
+  const missing = (): Promise<readonly string[]> =>
+    connection.operatorService.listSearchAttributes({ namespace }).then(
+      ({ customAttributes }) => attributeNames.filter((name) => Number(customAttributes?.[name]) !== keyword),
+      async () => {
+        const unknown = await Promise.all(attributeNames.map(isUnknown))
+        return attributeNames.filter((_, at) => unknown[at])
+      },
+    )
+  return {
+    async known() {
+      allThere ||= (await missing()).length === 0
+      return allThere
+    },
+    async register() {
+      try {
+        const wanted = await missing()
+        if (wanted.length === 0) return undefined
+        const searchAttributes = Object.fromEntries(wanted.map((name) => [name, keyword]))
+        await connection.operatorService.addSearchAttributes({ namespace, searchAttributes })
+        return undefined
+      } catch (error) {
+        return advice(namespace, address, error)
+      }
+    },
+  }
+}
+
+/** Returns a message with the command that creates the search attributes. */
+export function advice(namespace: string, address: string, error: unknown): string {
+  const reason = messageOf(error)
+  return (
+    `Runs cannot be found by cluster, runbook, state or person yet, because the worker could not create the search attributes (${reason}). ` +
+    `An administrator of Temporal can create them: ${commandFor(namespace, address)}`
+  )
+}
+
+/**
+ * Returns the command for this server. Temporal Cloud has its own tool:
+ * https://docs.temporal.io/self-hosted-guide/visibility/custom-search-attributes.
+ */
+export function commandFor(namespace: string, address: string): string {
+  const cloud = cloudUi(address)
+  if (cloud === undefined) {
+    const flags = attributeNames.map((name) => `--name ${name} --type Keyword`).join(' ')
+    return `temporal operator search-attribute create --namespace ${namespace} ${flags}`
+  }
+  const flags = attributeNames.map((name) => `--search-attribute ${name}=Keyword`).join(' ')
+  return `tcld namespace search-attributes add --namespace ${namespace} ${flags} (or on the namespace's page on ${cloud})`
+}

@@ -1,0 +1,140 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client } from '@temporalio/client'
+import { collect, inOrder } from '../../activities/common/in-order.ts'
+import type { RecordPort } from '../../activities/engine/action/record.ts'
+import type { Hosts } from '../../activities/host/ssh/hosts.ts'
+import type { Archive } from '../../audit/record/archive.ts'
+import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { answerWithin } from './answer-within.ts'
+import type { Configuration, WorkerAddress } from '../settings/configuration.ts'
+import { continuousClusters, readWholeTimes } from '../steps/continuous-backup.ts'
+import { followRecord, type RecordFollower } from '../record/follow-record.ts'
+import { keepChecking, readiness, type WorkerHealth } from './health.ts'
+import { listen, type ListenerAnswer } from './listen.ts'
+import type { WorkerLog } from './log.ts'
+import { measureHosts, measureRecord, measureSteps } from './measure.ts'
+import { createWorkerMetrics, type GaugedState } from './metrics.ts'
+import { type OpenRunSeen, readOpenRuns } from '../locks/open-runs.ts'
+import type { AroundStep } from '../steps/step-hooks.ts'
+
+/** The parts of a worker that polls. */
+export interface Watched {
+  readonly client: Client
+  readonly archive: () => Promise<Archive>
+  readonly inventory: () => Promise<Inventory>
+}
+
+/** The pages at `QUORATE_LISTEN`, and what measures for them. */
+export interface Watching {
+  readonly url: string
+  readonly steps: AroundStep
+  hosts(hosts: Hosts): Hosts
+  readonly record: (record: RecordPort) => RecordPort
+  /** Begins the checks, and resolves after the first ones. */
+  polling(watched: Watched): Promise<void>
+  stopping(): void
+  close(): Promise<void>
+}
+
+/** Serves health, readiness and metrics, from before the worker connects. Throws `ConfigurationError`. */
+export async function startWatching(
+  address: WorkerAddress,
+  { temporal: { namespace }, taskQueue, breakGlass }: Configuration,
+  log: WorkerLog,
+): Promise<Watching> {
+  const health: WorkerHealth = { phase: 'starting', works: new Map() }
+  const metrics = await createWorkerMetrics()
+  const follower = followRecord((run) => metrics.runEnded(run))
+  const end = new AbortController()
+  let clusters: readonly Cluster[] = []
+  let openRuns: (() => Promise<readonly OpenRunSeen[] | undefined>) | undefined
+  let wholeTimes: (() => Promise<GaugedState['changes']>) | undefined
+  let failedWriteMs = -Infinity
+  let isFollowing = true
+
+  const metricsPage = async (): Promise<ListenerAnswer> => {
+    const [runs, changes] = await Promise.all([openRuns?.(), wholeTimes?.()])
+    const facts = isFollowing ? follower.facts() : undefined
+    const text = await metrics.text({
+      health,
+      clusters,
+      facts,
+      runs,
+      changes,
+      breakGlass: breakGlass !== undefined,
+    })
+    return { status: 200, text, type: 'text/plain; version=0.0.4; charset=utf-8' }
+  }
+  const listener = await listen(
+    address,
+    new Map([
+      ['/healthz', async () => ({ status: 200, text: 'ok\n' })],
+      ['/readyz', async () => readiness(health)],
+      ['/metrics', metricsPage],
+    ]),
+  )
+  return {
+    url: listener.url,
+    steps: measureSteps(metrics),
+    hosts: (hosts) => measureHosts(hosts, metrics),
+    record: (record) =>
+      measureRecord(record, (outcome, ms) => {
+        metrics.write(outcome, ms)
+        failedWriteMs = outcome === 'failed' ? performance.now() : -Infinity
+      }),
+    async polling({ client, archive, inventory }) {
+      openRuns = sparingly(() => readOpenRuns(client, taskQueue))
+      const timesOf = async (name: string) => [name, await readWholeTimes(client, name)] as const
+      wholeTimes = sparingly(
+        async () => new Map(await collect(inOrder(continuousClusters(clusters), 16, timesOf))),
+      )
+      const checks = {
+        temporal: () => client.workflowService.describeNamespace({ namespace }),
+        async record() {
+          await (await archive()).blob('0'.repeat(64))
+          if (performance.now() - failedWriteMs < 60_000)
+            throw new Error('the last write to the record failed')
+        },
+        inventory: async () => void (clusters = Object.values((await inventory()).clusters)),
+      }
+      await keepChecking(health, checks, { log, signal: end.signal })
+      health.phase = 'polling'
+      void keepFollowing(follower, archive, end.signal, (why) => {
+        if (why !== undefined && isFollowing) log('warn', `The metrics cannot read the record: ${why}`, {})
+        isFollowing = why === undefined
+      })
+    },
+    stopping: () => void (health.phase = 'stopping'),
+    close() {
+      end.abort()
+      return listener.close()
+    },
+  }
+}
+
+async function keepFollowing(
+  follower: RecordFollower,
+  archive: Watched['archive'],
+  signal: AbortSignal,
+  onPass: (why: string | undefined) => void,
+): Promise<void> {
+  const pass = async () => follower.catchUp(await archive(), signal)
+  do {
+    const why = await pass().then(() => undefined, messageOf)
+    if (!signal.aborted) onPass(why)
+  } while (await sleep(2000, true, { signal }).catch(() => false))
+}
+
+/**
+ * Shares one question among the scrapes of two seconds, and among all while it is open. Gives undefined without an answer,
+ * well within the 10 s that Prometheus allows a scrape by default.
+ */
+function sparingly<Value>(ask: () => Promise<Value>): () => Promise<Value | undefined> {
+  let open: Promise<Value> | undefined
+  return () => {
+    open ??= ask().finally(() => setTimeout(() => (open = undefined), 2000).unref())
+    const asked = open
+    return answerWithin(4000, () => asked).catch(() => undefined)
+  }
+}

@@ -1,0 +1,45 @@
+import { lockLabel } from '../../dsl/program/lock.ts'
+import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
+import { identityText } from '../../dsl/policy/person.ts'
+import type { RunRow } from '../../audit/record/store.ts'
+import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
+import type { ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
+import { asJson } from '../../audit/record/from-run.ts'
+
+/** A worker with a new record finds all the runs that Temporal still has. */
+const newsMs = 3_600_000
+
+/**
+ * Tells people of a run that Temporal ended, because such a run can do nothing itself. The ID of the workflow keeps
+ * several workers from telling it twice.
+ */
+export async function announceTerminated(
+  client: Client,
+  taskQueue: string,
+  { run: key, workflow: id, began, ended }: RunRow,
+  readRecovery: () => Promise<Recovery | undefined>,
+): Promise<void> {
+  if (began === undefined || (ended?.outcome !== 'terminated' && ended?.outcome !== 'timedOut')) return
+  if (Date.now() - ended.endedMs > newsMs) return
+  const { runbook, hash, cluster, title } = began
+  const locked = cluster ?? (began.lock && lockLabel(began.lock))
+  const recovery = began.recovers && (await readRecovery())
+  const request: NotifyRequest = {
+    run: { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) },
+    event: 'failed',
+    name: 'end',
+    step: '',
+    text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${identityText(began)}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
+  }
+  await client.workflow
+    .start<ElsewhereWorkflow>('quorateActivity', {
+      taskQueue,
+      workflowId: `quorate-notice/${key}`,
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
+      args: [{ activity: 'quorate.notify', queue: taskQueue, input: asJson(request), timeoutMs: 60_000 }],
+    })
+    .catch((error: unknown) => {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error
+    })
+}

@@ -1,0 +1,130 @@
+import { dirname, resolve } from 'node:path'
+import { z } from 'zod'
+import { InputError } from '../../activities/common/failure.ts'
+import { fits } from '../../dsl/util/wildcard.ts'
+import { mapValues } from '../../dsl/util/json.ts'
+import { checkShape } from '../../dsl/yaml/check-shape.ts'
+import { readYaml } from '../../dsl/yaml/read-yaml.ts'
+import type { NoticeEvent } from '../../workflows/contract/notices.ts'
+import type { NoticeFormat } from './notice-formats.ts'
+import { invalidFile, readSettingsFile } from '../settings/settings-file.ts'
+
+/** A receiver of notices. They are posted to `http:` and `https:`, and appended to `file:PATH`. */
+export interface NoticeChannel {
+  readonly url: string
+  readonly format: NoticeFormat
+  readonly events: readonly NoticeEvent[]
+  /** Names or patterns. Default: all clusters. */
+  readonly clusters?: readonly string[] | undefined
+  /** The integration key for PagerDuty: `env:NAME` or `file:PATH`. */
+  readonly key?: string | undefined
+}
+
+export type Channels = Readonly<Record<string, NoticeChannel>>
+
+export const wants = (
+  { events, clusters }: NoticeChannel,
+  event: NoticeEvent,
+  cluster: string | undefined,
+): boolean =>
+  events.includes(event) &&
+  (clusters === undefined || cluster === undefined || clusters.some((one) => fits(one, cluster)))
+
+const isAddress = (text: string): boolean =>
+  /^file:.+$/i.test(text) || (/^https?:\/\/\S+$/i.test(text) && URL.canParse(text))
+
+const addressSchema = z.string().refine(isAddress, {
+  error: 'A channel is an address: https://…, http://… or file:PATH.',
+})
+const nameSchema = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]*$/, {
+  error: 'A name begins with a letter, and contains only letters, digits, ".", "_" and "-".',
+})
+const chatFormats = ['quorate', 'slack', 'mattermost', 'teams', 'discord'] as const
+const channelSchema = z
+  .strictObject({
+    url: addressSchema,
+    format: z.enum([...chatFormats, 'pagerduty']).default('quorate'),
+    events: z.array(z.enum(['step', 'waiting', 'reminder', 'answered', 'failed', 'done'])).optional(),
+    clusters: z.union([z.string(), z.array(z.string()).min(1)]).optional(),
+    key: z
+      .string()
+      .regex(/^(env|file):./, { error: 'Write the key as env:NAME or file:PATH.' })
+      .optional(),
+  })
+  .refine(({ format, key }) => (format === 'pagerduty') === (key !== undefined), {
+    error: 'The format pagerduty needs the integration key in "key". Other formats have no key.',
+  })
+const fileSchema = z.strictObject({
+  channels: z
+    .record(nameSchema, z.union([addressSchema, channelSchema]))
+    .describe('The receivers of notices, by the names that `to` uses.'),
+})
+
+type Written = z.output<typeof fileSchema>['channels']
+
+/**
+ * Reads `QUORATE_NOTIFY`: either addresses separated by spaces, with optional names and formats (`oncall=slack:https://…`), or the path
+ * of a YAML or JSON file with `channels`. Throws `InputError`.
+ */
+export async function readChannels(setting: string | undefined, directory: string): Promise<Channels> {
+  if (setting === undefined) return {}
+  const words = setting.split(/\s+/).filter((word) => word !== '')
+  if (words.every((word) => channelPattern.test(word))) return completed(fromList(words), directory)
+  return fromFile(resolve(directory, setting))
+}
+
+const channelPattern =
+  /^(?:([A-Za-z][A-Za-z0-9_.-]*)=)?(?:(slack|mattermost|teams|discord):)?((?:https?:\/\/|file:).+)$/i
+
+function fromList(words: readonly string[]): Written {
+  const channels: Written = {}
+  for (const word of words) {
+    const [, given, prefix = '', address = ''] = channelPattern.exec(word) ?? []
+    if (!isAddress(address))
+      throw new InputError('QUORATE_NOTIFY contains an invalid URL. Use https://HOST/PATH.')
+    const name = given ?? (/^file:/i.test(address) ? 'file' : new URL(address).hostname)
+    if (Object.hasOwn(channels, name))
+      throw new InputError(`QUORATE_NOTIFY has two channels "${name}". Give them names, as in ops=https://….`)
+    channels[name] = {
+      url: address,
+      format: chatFormats.find((one) => one === prefix.toLowerCase()) ?? 'quorate',
+    }
+  }
+  return channels
+}
+
+async function fromFile(file: string): Promise<Channels> {
+  const advice = 'set QUORATE_NOTIFY to a file with "channels", or to addresses such as https://HOST/PATH.'
+  const text = await readSettingsFile('The channel file', file, advice)
+  const yaml = readYaml(file, text)
+  const checked = yaml.ok ? checkShape(yaml.value.source, yaml.value.root, fileSchema, 'the file') : yaml
+  if (!checked.ok) throw invalidFile('The channel file', file, text, checked.problems)
+  return completed(checked.value.channels, dirname(file))
+}
+
+/** Fills in the defaults. Paths are relative to `directory`. */
+const completed = (channels: Written, directory: string): Channels =>
+  mapValues(channels, (written): NoticeChannel => {
+    const { url, format, events, clusters, key } =
+      typeof written === 'string' ? channelSchema.parse({ url: written }) : written
+    const pages = format === 'pagerduty'
+    const chosen = events ?? [...(pages ? [] : (['step'] as const)), 'waiting', 'reminder', 'failed']
+    return {
+      url: absolute(url, directory),
+      format,
+      // The answer resolves the alert.
+      events:
+        pages && (chosen.includes('waiting') || chosen.includes('reminder'))
+          ? [...chosen, 'answered']
+          : chosen,
+      clusters: clusters === undefined ? undefined : [clusters].flat(),
+      key: key && absolute(key, directory),
+    }
+  })
+
+/** Writes the scheme in lower case, and makes the path after `file:` absolute. */
+function absolute(written: string, directory: string): string {
+  const address = written.replace(/^[a-z]+:/i, (scheme) => scheme.toLowerCase())
+  const path = address.replace(/^file:(\/\/)?/, '')
+  return path === address ? address : `file:${resolve(directory, path)}`
+}

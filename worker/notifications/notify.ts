@@ -1,0 +1,144 @@
+import { appendFile } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { resolveSecret } from '../../activities/common/redact/secret-value.ts'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import { reportPage, runPage, type UiNamespace } from '../../dsl/pages/run-page.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
+import type { NoticeResult } from '../../workflows/contract/ports.ts'
+import { type NoticeChannel, type Channels, wants } from './channels.ts'
+import { type NoticeBody, noticeFormats } from './notice-formats.ts'
+import { isRecord, own, recordOf } from '../../dsl/util/json.ts'
+import { authorityHint, messageOf } from '../../dsl/util/text.ts'
+
+/** The addresses for the links in notices, as far as they are known. */
+export interface NoticeLinks {
+  readonly ui?: UiNamespace | undefined
+  readonly recordUrl?: string | undefined
+}
+
+/**
+ * Sends a notice to the channels that want it, or to those in `to`, at the same time. Never throws. The result contains
+ * the errors.
+ */
+export async function notifyChannels(
+  request: NotifyRequest,
+  readChannels: () => Promise<Channels>,
+  links: NoticeLinks = {},
+): Promise<NoticeResult> {
+  const channels = await readChannels().catch((error: unknown) => new Error(messageOf(error)))
+  if (channels instanceof Error)
+    return { told: [], failed: [{ channel: 'anybody', reason: channels.message }] }
+  const body = bodyOf(request, links)
+  const wanting = Object.entries(channels).filter(([, channel]) => wants(channel, body.event, body.cluster))
+  const names = request.to ?? wanting.map(([name]) => name)
+  const results = await Promise.all([...new Set(names)].map((name) => send(name, channels, body)))
+  return {
+    told: results.flatMap(({ channel, reason }) => (reason === undefined ? [channel] : [])),
+    failed: results.flatMap(({ channel, reason }) => (reason === undefined ? [] : [{ channel, reason }])),
+  }
+}
+
+function bodyOf(
+  { run, step, text, event, name = step }: NotifyRequest,
+  { ui, recordUrl }: NoticeLinks,
+): NoticeBody {
+  const { id, key, runbook, cluster } = run
+  return {
+    text: secrets.text(text),
+    event: event ?? 'step',
+    run: id,
+    ...(ui !== undefined && { url: runPage(ui, id) }),
+    ...(recordUrl !== undefined && { report: reportPage(recordUrl, key) }),
+    runbook,
+    ...(cluster !== undefined && { cluster }),
+    step,
+    id: `${key}/${name}`,
+    at: new Date().toISOString(),
+  }
+}
+
+interface Sent {
+  readonly channel: string
+  /** The error. It does not contain the address, which may be a secret. */
+  readonly reason?: string
+}
+
+async function send(channel: string, channels: Channels, body: NoticeBody): Promise<Sent> {
+  const found = own(channels, channel)
+  const reason = found === undefined ? noSuchChannel(channels) : await deliver(found, body).catch(messageOf)
+  return { channel, ...(reason !== undefined && { reason }) }
+}
+
+async function deliver({ url, format, key }: NoticeChannel, notice: NoticeBody): Promise<string | undefined> {
+  const body = noticeFormats[format](notice, key && (await resolveSecret(key, 'the key of the channel')))
+  return url.startsWith('file:') ? append(url.slice('file:'.length), body) : postWithRetries(url, body)
+}
+
+function noSuchChannel(channels: Channels): string {
+  const names = Object.keys(channels)
+  return names.length === 0
+    ? 'no channel is configured'
+    : `there is no such channel, only ${names.join(', ')}`
+}
+
+async function append(file: string, body: object): Promise<string | undefined> {
+  try {
+    await appendFile(file, `${JSON.stringify(body)}\n`)
+    return undefined
+  } catch (error) {
+    return reasonOf(error)
+  }
+}
+
+/** The pauses before the second and the third try. */
+const pausesMs = [500, 2000]
+const timeoutMs = 10_000
+
+/** Posts a notice. Retries if there is no answer, and after the status codes 429 and 5xx, as late as they ask for, within limits. */
+async function postWithRetries(address: string, body: object): Promise<string | undefined> {
+  let answer = await post(address, body)
+  for (const pauseMs of pausesMs) {
+    if (!answer.again) break
+    await sleep(Math.min(Math.max(pauseMs, answer.afterMs ?? 0), timeoutMs))
+    answer = await post(address, body)
+  }
+  return answer.reason
+}
+
+async function post(
+  address: string,
+  body: object,
+  redirects = 0,
+): Promise<{ readonly reason?: string; readonly again: boolean; readonly afterMs?: number }> {
+  try {
+    const answer = await fetch(address, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'user-agent': 'quorate' },
+      body: JSON.stringify(body),
+      // `fetch` follows 301 and 302 with GET, which loses the notice: https://fetch.spec.whatwg.org/#http-redirect-fetch.
+      redirect: 'manual',
+      signal: AbortSignal.timeout(timeoutMs),
+    })
+    await answer.body?.cancel()
+    if (answer.ok || answer.status === 303) return { again: false }
+    const location = answer.headers.get('location')
+    if (location !== null && [307, 308].includes(answer.status) && redirects < 5)
+      return await post(new URL(location, address).href, body, redirects + 1)
+    const afterMs = Number(answer.headers.get('retry-after')) * 1000 || 0
+    return {
+      reason: `it answered ${answer.status}`,
+      again: answer.status >= 500 || answer.status === 429,
+      afterMs,
+    }
+  } catch (error) {
+    return { reason: reasonOf(error), again: true }
+  }
+}
+
+/** Returns the system's error code, if there is one. Messages of `fetch` can contain the address. */
+function reasonOf(error: unknown): string {
+  if (recordOf(error)['name'] === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`
+  for (let at = error; isRecord(at); at = at['cause'])
+    if (typeof at['code'] === 'string') return at['code'] + authorityHint(at['code'])
+  return 'it cannot be reached'
+}

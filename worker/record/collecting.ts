@@ -1,0 +1,72 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client } from '@temporalio/client'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import { openAnchors } from '../../audit/verify/anchor.ts'
+import type { RunRow } from '../../audit/record/store.ts'
+import { type Collector, createCollector } from '../../audit/collect/collector.ts'
+import { checkRetention } from '../../audit/collect/retention.ts'
+import { readRecovery } from '../../audit/report/build.ts'
+import { createSealing, type Sealing } from '../../audit/collect/sealing.ts'
+import { announceTerminated } from '../notifications/announce-terminated.ts'
+import type { Configuration } from '../settings/configuration.ts'
+import { keepCollecting } from './keep-collecting.ts'
+import type { OpenRecord } from './open-record.ts'
+
+export interface Collecting {
+  /** Waits for the current pass, and adds runs that ended a moment ago. */
+  close(): Promise<void>
+}
+
+/** Adds ended runs to the record in the background. Throws `StoreError` for invalid anchors. */
+export function startCollecting(
+  { temporal: { namespace }, taskQueue, anchors, notify }: Configuration,
+  client: Client,
+  { archive, key }: Pick<OpenRecord, 'archive' | 'key'>,
+  { say, onEnded }: { readonly say: (line: string) => void; readonly onEnded: (run: RunRow) => void },
+): Collecting {
+  const places = openAnchors(anchors)
+  let opened: { readonly collector: Collector; readonly sealing: Sealing } | undefined
+  const parts = async () => {
+    const [store, sealKey] = [await archive(), await key()]
+    if (opened) return opened
+    const sealing = createSealing(store, sealKey, places)
+    const { seal } = sealing
+    opened = {
+      sealing,
+      collector: createCollector({ client, namespace, taskQueue, store, seal, clean: secrets }),
+    }
+    return opened
+  }
+  const pass: Collector['pass'] = async (signal) => {
+    const collected = await (await parts()).collector.pass(signal)
+    for (const run of collected.runs)
+      for (const row of (await (await archive()).runs({ run, limit: 1 })).runs) {
+        onEnded(row)
+        if (notify !== undefined)
+          await announceTerminated(client, taskQueue, row, async () => readRecovery(await archive(), row.run))
+      }
+    return collected
+  }
+  const stop = new AbortController()
+  const ended = keepCollecting({
+    collector: { pass },
+    publish: async () => (await parts()).sealing.publish(),
+    retention: async () => checkRetention({ client, namespace, taskQueue, store: await archive() }),
+    everyMs: EVERY_MS,
+    say,
+    signal: stop.signal,
+  })
+  return {
+    async close() {
+      stop.abort()
+      await ended
+      // The last pass may fail, for example because Temporal is down. Another worker adds these runs later.
+      const last = pass()
+      await Promise.race([last.catch(() => undefined), sleep(LAST_PASS_MS)])
+    },
+  }
+}
+
+const LAST_PASS_MS = 3000
+/** A run is sealed about this time after its end. */
+const EVERY_MS = 3000

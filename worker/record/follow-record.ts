@@ -1,0 +1,100 @@
+import { setImmediate as pause } from 'node:timers/promises'
+import type { RunRow, Store } from '../../audit/record/store.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { upkeepActions, type UpkeepFact, upkeepIn, type UpkeepKind } from './upkeep.ts'
+
+export interface RecordFollower {
+  /** The latest fact of each kind for each cluster. Undefined until the whole record was read. */
+  facts(): readonly UpkeepFact[] | undefined
+  /** Reads the runs that were sealed since the last call; at first, all runs. Throws `StoreError`. */
+  catchUp(store: Store, signal: AbortSignal): Promise<void>
+}
+
+type Facts = Map<string, UpkeepFact>
+
+/**
+ * Follows the runs that have ended. The facts depend on the record alone, so all workers have the same ones, also after a
+ * restart. `onEnded` gets each run that is sealed from the first call on.
+ */
+export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
+  let facts: Facts | undefined
+  let isStale = true
+  let last: number | undefined
+  const programs = new Map<string, readonly UpkeepKind[]>()
+
+  /** Reads the events of a run only if they can be newer than what is known. */
+  const learn = async (store: Store, known: Facts, { run, began, ended }: RunRow): Promise<void> => {
+    if (began === undefined || ended === undefined) return
+    const { cluster, program } = began
+    const note = (fact: UpkeepFact): void => {
+      const key = `${fact.kind} ${fact.cluster}`
+      if (fact.atMs > (known.get(key)?.atMs ?? 0)) known.set(key, fact)
+    }
+    if (cluster !== undefined && failures.has(ended.outcome))
+      note({ kind: 'failure', cluster, run, atMs: ended.endedMs })
+    if (ended.outcome !== 'done') return
+    const kinds = programs.get(program) ?? kindsOf(await store.blob(program))
+    programs.set(program, kinds)
+    const mayBeNewer = (kind: UpkeepKind) =>
+      ended.endedMs > (known.get(`${kind} ${cluster ?? ''}`)?.atMs ?? 0)
+    if (!kinds.some(mayBeNewer)) return
+    for (const fact of await upkeepIn(eventsOf(store, run)))
+      if (cluster === undefined || fact.cluster === cluster) note(fact)
+    // SQLite answers without a pause, and running steps have to send their heartbeats.
+    await pause()
+  }
+  const readAll = async (store: Store, signal: AbortSignal): Promise<Facts> => {
+    const known: Facts = new Map()
+    let after: string | undefined
+    do {
+      const page = await store.runs({ limit: 500, after })
+      for (const row of page.runs) await learn(store, known, row)
+      after = page.next
+      await pause(undefined, { signal })
+    } while (after !== undefined)
+    return known
+  }
+
+  return {
+    facts: () => facts && [...facts.values()],
+    async catchUp(store, signal) {
+      last ??= await lastCheckpoint(store)
+      if (isStale || facts === undefined) facts = await readAll(store, signal)
+      isStale = false
+      for await (const { checkpoint } of store.checkpoints(undefined, last)) {
+        const { kind, run, n } = checkpoint
+        if (kind === 'removed') isStale ||= [...facts.values()].some((fact) => fact.run === run)
+        for (const row of kind === 'sealed' ? (await store.runs({ run, limit: 1 })).runs : []) {
+          await learn(store, facts, row)
+          // A run is sealed again if events follow its end.
+          if ((await firstCheckpoint(store, run)) === n) onEnded(row)
+        }
+        last = n
+      }
+    },
+  }
+}
+
+const failures: ReadonlySet<string> = new Set(['failed', 'aborted', 'rolledBack', 'terminated', 'timedOut'])
+
+function kindsOf(program: Uint8Array | undefined): readonly UpkeepKind[] {
+  const { actions } = recordOf(program && JSON.parse(Buffer.from(program).toString()))
+  return [...upkeepActions].flatMap(([name, kind]) => (Object.hasOwn(recordOf(actions), name) ? [kind] : []))
+}
+
+async function* eventsOf(store: Store, run: string) {
+  for await (const { event } of store.events(run)) yield event
+}
+
+async function firstCheckpoint(store: Store, run?: string, after?: number): Promise<number | undefined> {
+  for await (const { checkpoint } of store.checkpoints(run, after)) return checkpoint.n
+  return undefined
+}
+
+/** Checkpoints are numbered without gaps, so a binary search finds the last one. */
+async function lastCheckpoint(store: Store): Promise<number> {
+  let last = 0
+  for (let stride = 2 ** 29; stride >= 1; stride /= 2)
+    if ((await firstCheckpoint(store, undefined, last + stride - 1)) !== undefined) last += stride
+  return last
+}

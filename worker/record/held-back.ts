@@ -1,0 +1,171 @@
+import { appendFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createHash } from 'node:crypto'
+import type { RecordPort } from '../../activities/engine/action/record.ts'
+import { turns } from '../../activities/common/turns.ts'
+import type { NewEvent } from '../../audit/record/event.ts'
+import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+
+export interface HeldBackOptions {
+  readonly store: RecordPort
+  /** The directory for events that the store did not take. Each process has its own file. */
+  readonly directory: string
+  /** The reason to continue without the store. If it is missing, errors of the store are thrown. */
+  readonly breakGlass?: string
+  /** Receives a line when the store is bypassed, and when it has all events again. */
+  readonly say: (line: string) => void
+  /** The interval of retries while the store is down. Default 2 s. */
+  readonly retryMs?: number
+}
+
+export interface HeldBackRecord extends RecordPort {
+  /** Tries the store a last time. If that fails, the next worker reads the events from the file. */
+  close(): Promise<void>
+}
+
+/** One line of the file. */
+type Held =
+  | { readonly event: NewEvent; readonly reason: string; readonly failure: string }
+  /** The content in base64. */
+  | { readonly blob: string }
+
+/**
+ * Writes to the store. With `breakGlass`, a store that is down stops nobody: events stay in memory and in a file until
+ * the store works again. They follow an event `record.bypassed` with the reason. Events that an earlier worker held
+ * back are written first.
+ */
+export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRecord> {
+  const { store, directory, breakGlass, say, retryMs = 2000 } = options
+  const ownFile = join(directory, `held-back.${process.pid}.jsonl`)
+  const left = await leftBehind(directory)
+  let held: readonly Held[] = left.held
+  let files: readonly string[] = left.files
+  let isBypassed = false
+  const inTurn = turns()
+
+  const writeHeld = async (): Promise<void> => {
+    if (held.length === 0) return
+    for (const one of held) if ('blob' in one) await store.putBlob(Buffer.from(one.blob, 'base64'))
+    for (const events of byRun(held)) await store.append(events)
+    for (const file of [...files, ownFile]) await rm(file, { force: true })
+    const events = held.filter((one) => 'event' in one).length
+    held = []
+    files = []
+    isBypassed = false
+    say(`The record works again and has the held back events: ${events}.`)
+  }
+  const hold = async (failure: unknown, more: readonly Held[]): Promise<void> => {
+    if (!isBypassed)
+      say(
+        `THE RECORD IS BYPASSED: ${messageOf(failure)} New events are held back in ${ownFile} until it works again.`,
+      )
+    isBypassed = true
+    held = [...held, ...more]
+    await mkdir(directory, { recursive: true, mode: 0o700 })
+      .then(() =>
+        appendFile(ownFile, more.map((one) => `${JSON.stringify(one)}\n`).join(''), { mode: 0o600 }),
+      )
+      .catch((error: unknown) =>
+        say(
+          `${ownFile} cannot be written either (${messageOf(error)}). New events are held back in memory only.`,
+        ),
+      )
+  }
+  const through = async <Value>(
+    work: () => Promise<Value>,
+    instead: (failure: unknown, reason: string) => Promise<Value>,
+  ): Promise<Value> => {
+    try {
+      // The store writes calls that come at the same time together. Only held back events must come first.
+      return await (held.length === 0 ? work() : inTurn(() => writeHeld().then(work)))
+    } catch (error) {
+      if (breakGlass === undefined) throw error
+      return inTurn(() => instead(error, breakGlass))
+    }
+  }
+
+  const timer = setInterval(() => {
+    if (held.length > 0) void inTurn(writeHeld).catch(() => undefined)
+  }, retryMs)
+  timer.unref()
+  await inTurn(writeHeld).catch((error: unknown) =>
+    say(`The events that an earlier worker held back cannot be recorded yet: ${messageOf(error)}`),
+  )
+  return {
+    append: (events) =>
+      through(
+        () => store.append(events),
+        (failure, reason) =>
+          hold(
+            failure,
+            events.map((event) => ({ event, reason, failure: messageOf(failure) })),
+          ),
+      ),
+    putBlob: (content) =>
+      through(
+        () => store.putBlob(content),
+        async (failure) => {
+          await hold(failure, [{ blob: Buffer.from(content).toString('base64') }])
+          return createHash('sha256').update(content).digest('hex')
+        },
+      ),
+    async close() {
+      clearInterval(timer)
+      await inTurn(writeHeld).catch(() => undefined)
+    },
+  }
+}
+
+/** Returns the events of each run, after an event that says why they are late. */
+function byRun(held: readonly Held[]): readonly (readonly NewEvent[])[] {
+  const runs = new Map<string, Extract<Held, { event: NewEvent }>[]>()
+  for (const one of held)
+    if ('event' in one) runs.set(one.event.run, [...(runs.get(one.event.run) ?? []), one])
+  return [...runs.values()].map((ones) => {
+    const [{ event, reason, failure } = none()] = ones
+    const { run, workflow, id, at } = event
+    const data = { reason, failure, held: ones.length }
+    return [
+      { run, workflow, id: `bypassed/${id}`, at, name: 'record.bypassed', data },
+      ...ones.map((one) => one.event),
+    ]
+  })
+}
+
+function none(): never {
+  throw new Error('A run without events was held back.')
+}
+
+/** Reads the files of ended processes, also of one that had the same PID as this one. */
+async function leftBehind(
+  directory: string,
+): Promise<{ readonly held: readonly Held[]; readonly files: readonly string[] }> {
+  const names = await readdir(directory).catch(() => [])
+  const files = names
+    .flatMap((name) => {
+      const [, pid] = /^held-back\.(\d+)\.jsonl$/.exec(name) ?? []
+      return pid !== undefined && (Number(pid) === process.pid || !isAlive(Number(pid))) ? [name] : []
+    })
+    .map((name) => join(directory, name))
+  const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')))
+  return { held: texts.flatMap((text) => text.split('\n').flatMap(heldIn)), files }
+}
+
+function heldIn(line: string): readonly Held[] {
+  try {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
+    return line === '' ? [] : [JSON.parse(line) as Held]
+  } catch {
+    // A crash can leave an incomplete last line. Its event was never confirmed to anybody.
+    return []
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    return true
+  } catch (error) {
+    return errorCodeOf(error) === 'EPERM'
+  }
+}

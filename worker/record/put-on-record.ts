@@ -1,0 +1,48 @@
+import { activityInfo } from '@temporalio/activity'
+import type { RecordPort } from '../../activities/engine/action/record.ts'
+import { programText, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
+import type { Admission } from '../admission/admit.ts'
+import type { Authority } from '../admission/authority.ts'
+import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../../workflows/contract/run-api.ts'
+
+/** Records the questions and decisions of a run. */
+export async function recordEvidence(
+  { run, key = activityInfo().workflowExecution?.runId ?? run, entries }: EvidenceRequest,
+  { record }: { readonly record: RecordPort },
+): Promise<void> {
+  await record.append(entries.map((entry) => evidenceEvent({ id: run, key }, entry)))
+}
+
+/**
+ * Records the beginning of a run and its admission. Without an admission, errors are ignored: the first step fails if
+ * the record is still down, and a worker adds the missing event later.
+ */
+export async function recordBeginning(
+  { loaded, events }: Admission,
+  { run, reason }: Pick<LoadRequest, 'run' | 'reason'>,
+  {
+    environment: { record },
+    authority: { ledger },
+  }: { readonly environment: { readonly record: RecordPort }; readonly authority: Authority },
+): Promise<LoadedRun> {
+  try {
+    const program = await record.putBlob(programText(loaded))
+    const began = runBegan({ whose: run, loaded, program, at: new Date().toISOString(), reason })
+    await record.append([began, ...events])
+    if (events.length > 0) ledger.remember(run.key, [began, ...events], loaded.program)
+  } catch (error) {
+    if (events.length > 0) throw error
+  }
+  return loaded
+}
+
+/** Records the plan that a run without a cluster carries out. */
+export async function recordPlan(
+  { sha256, lock = '' }: PlanPin,
+  { run }: Pick<LoadRequest, 'run'>,
+  { record }: { readonly record: RecordPort },
+): Promise<void> {
+  const data = { plan: sha256, fingerprint: { lock } }
+  const at = new Date().toISOString()
+  await record.append([{ run: run.key, workflow: run.id, id: 'run.planned', at, name: 'run.planned', data }])
+}

@@ -1,0 +1,88 @@
+import { readdir } from 'node:fs/promises'
+import { basename, extname, join, resolve } from 'node:path'
+import { readText } from '../../activities/common/text-file.ts'
+import { type OwnAction, readOwnAction } from '../../dsl/compile/own-action.ts'
+import { type OwnKind, readOwnKind } from '../../dsl/compile/own-kind.ts'
+import type { Checked } from '../../dsl/yaml/problem.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import { nameOnItsLine } from '../../dsl/yaml/name-line.ts'
+import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+
+export interface Own {
+  readonly actions: readonly OwnAction[]
+  readonly kinds: readonly OwnKind[]
+  /** The files that cannot be used, each with the reason. */
+  readonly problems: readonly string[]
+  /** About the files that are used. */
+  readonly warnings: readonly string[]
+  readonly broken: NonNullable<Catalogue['broken']>
+}
+
+/**
+ * Reads the actions and kinds in the directories of `QUORATE_ACTIONS`, and skips other YAML files. A file that is
+ * invalid, or whose name is taken, does not keep the others from being used.
+ */
+export async function loadOwn(directories: readonly string[], builtIn: Catalogue): Promise<Own> {
+  const listed = await Promise.all(directories.map(filesIn))
+  const problems = listed.flatMap((each) => (typeof each === 'string' ? [each] : []))
+  const files = await Promise.all(
+    listed
+      .flatMap((each) => (typeof each === 'string' ? [] : each))
+      .map(async (file) => ({ file, text: await readText(file) })),
+  )
+  const taken = new Map([...builtIn.keys()].map((name) => [name, 'Quorate']))
+  const actions = files
+    .filter(({ text }) => hasKey(text, 'action'))
+    .flatMap(({ file, text }) => accepted(file, text, readOwnAction(file, text), ({ spec }) => spec.name))
+  const catalogue = new Map([...builtIn, ...actions.map(({ spec }) => [spec.name, spec] as const)])
+  taken.clear()
+  taken.set('etcd', 'Quorate')
+  const kinds = files
+    .filter(({ text }) => hasKey(text, 'kind') && !hasKey(text, 'apiVersion'))
+    .flatMap(({ file, text }) => accepted(file, text, readOwnKind(file, text, catalogue), ({ name }) => name))
+  const used = new Set([...actions, ...kinds].map(({ file }) => file))
+  const warnings = files
+    .filter(({ file }) => used.has(file))
+    .flatMap(({ file, text }) =>
+      rewrittenIn(file, text).map((one) => `Warning: ${printProblems([one], new Map([[file, text]]))}`),
+    )
+  const broken = files
+    .filter(({ file, text }) => hasKey(text, 'action') && !used.has(file))
+    .map(({ file, text }) => [nameOnItsLine(text) ?? basename(file, extname(file)), file] as const)
+  return { actions, kinds, problems, warnings, broken: new Map(broken) }
+
+  function accepted<Value>(
+    file: string,
+    text: string,
+    read: Checked<Value>,
+    nameOf: (value: Value) => string,
+  ): readonly Value[] {
+    if (!read.ok) {
+      problems.push(printProblems(read.problems, new Map([[file, text]])).trim())
+      return []
+    }
+    const name = nameOf(read.value)
+    const other = taken.get(name)
+    if (other !== undefined)
+      problems.push(`${file}: the name ${name} is taken by ${other} already. Choose another.`)
+    else taken.set(name, file)
+    return other === undefined ? [read.value] : []
+  }
+}
+
+const hasKey = (text: string, key: string): boolean => new RegExp(`^["']?${key}["']? *:`, 'im').test(text)
+
+/** Returns the YAML files in a directory, or the reason why it cannot be read. */
+async function filesIn(directory: string): Promise<readonly string[] | string> {
+  try {
+    const names = await readdir(directory)
+    return names
+      .filter((name) => /\.ya?ml$/i.test(name) && !/\.test\.ya?ml$/i.test(name))
+      .toSorted()
+      .map((name) => resolve(join(directory, name)))
+  } catch (error) {
+    return `The actions in ${directory} cannot be read: ${messageOf(error)}.`
+  }
+}

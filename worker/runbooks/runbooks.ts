@@ -1,0 +1,144 @@
+import { existsSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { basename, extname, join, relative } from 'node:path'
+import { InputError } from '../../activities/common/failure.ts'
+import { readTextSync } from '../../activities/common/text-file.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { compileRunbook, runbookName } from '../../dsl/compile/compile.ts'
+import type { Library, RunbookText } from '../../dsl/compile/compiler.ts'
+import { suggest } from '../../dsl/util/near.ts'
+import { printProblems, problemLine } from '../../dsl/yaml/print.ts'
+import type { Checked } from '../../dsl/yaml/problem.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import { packageRoot } from '../../activities/common/package-root.ts'
+
+/** The file of a runbook. */
+export interface RunbookOnDisk {
+  /** The path, relative to the working directory if it is below it. */
+  readonly file: string
+  readonly text: string
+  /** The `name` in the file, else the name of the file. */
+  readonly name: string
+}
+
+export interface RunbookFound extends RunbookOnDisk {
+  readonly compiled: Checked<Program>
+}
+
+/** Returns the directory with the runbooks of Quorate. */
+export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
+
+/** Reads all runbooks and parts in the directories and in their `parts`, sorted by directory and name. Other YAML files are skipped. */
+export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
+  const files = await Promise.all(
+    [...new Set(directories.flatMap((one) => [one, join(one, 'parts')]))].map(runbookFilesIn),
+  )
+  const sources = await Promise.all(files.flat().map(readRunbook))
+  return sources.filter(({ text }) => !isSettingsFile(text))
+}
+
+/** Recognises an inventory, a policy or an action by its required keys. */
+const isSettingsFile = (text: string): boolean =>
+  !/^["']?(runbook|part)["']? *:/im.test(text) && /^["']?(inventory|roles|action|kind)["']? *:/im.test(text)
+
+/** A part can only be called. */
+export const isRunbook = ({ text }: RunbookOnDisk): boolean => !/^["']?part["']? *:/m.test(text)
+
+/** The last source of each file. Every run reads all runbooks, and they rarely change. */
+const cache = new Map<string, RunbookOnDisk>()
+
+/** Reads a runbook. Throws when the file cannot be read. */
+export async function readRunbook(path: string): Promise<RunbookOnDisk> {
+  // With promises, reading so many small files takes six times as long.
+  const text = readTextSync(path)
+  const known = cache.get(path)
+  if (known?.text === text) return known
+  const shorter = relative(process.cwd(), path)
+  const file = shorter.startsWith('..') ? path : shorter
+  const source = { file, text, name: runbookName(file, text) ?? basename(path, extname(path)) }
+  cache.set(path, source)
+  return source
+}
+
+/** Reads and compiles all runbooks in the directories. They can call each other. */
+export async function findRunbooks(
+  directories: readonly string[],
+  catalogue: Catalogue,
+): Promise<readonly RunbookFound[]> {
+  const sources = await readRunbooks(directories)
+  const library = libraryOf(sources)
+  return sources.filter(isRunbook).map((source) => compiled(source, catalogue, library))
+}
+
+export function compiled(source: RunbookOnDisk, catalogue: Catalogue, library: Library): RunbookFound {
+  return { ...source, compiled: compileRunbook({ ...source, catalogue, library }) }
+}
+
+/**
+ * Returns the runbooks that others can call, by name. Earlier groups take precedence. A name that occurs twice in one
+ * group is ambiguous and cannot be called.
+ */
+export function libraryOf(...groups: readonly (readonly RunbookOnDisk[])[]): Library {
+  const library = new Map<string, RunbookText>()
+  for (const group of groups) {
+    const earlier = new Set(library.keys())
+    for (const { name, file, text } of group.filter((source) => !earlier.has(source.name))) {
+      const first = library.get(name)
+      library.set(name, first === undefined ? { file, text } : { ...first, also: file })
+    }
+  }
+  return library
+}
+
+/** Returns the text of each file, for printing problems. */
+export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, string> =>
+  new Map(sources.map(({ file, text }) => [file, text]))
+
+/**
+ * Finds and compiles a runbook by its name. Throws `InputError` if the name is unknown or ambiguous, or the file
+ * invalid.
+ */
+export function runbookNamed(
+  name: string,
+  sources: readonly RunbookOnDisk[],
+  catalogue: Catalogue,
+): { readonly program: Program; readonly warnings: readonly string[] } {
+  const [first, second] = sources.filter((source) => source.name === name)
+  if (!first) throw new InputError(unknown(name, sources))
+  if (!isRunbook(first)) throw new InputError(`"${name}" is a part. Start a runbook that calls it.`)
+  if (second)
+    throw new InputError(
+      `Two runbooks have the name "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
+    )
+  const program = compiled(first, catalogue, libraryOf(sources)).compiled
+  if (program.ok)
+    return {
+      program: program.value,
+      warnings: (program.warnings ?? []).slice(0, maxWarnings).map(problemLine),
+    }
+  throw new InputError(
+    `The runbook "${name}" has errors.\n${printProblems(program.problems, textsOf(sources))}`,
+  )
+}
+
+/** The history of a run keeps them. */
+const maxWarnings = 20
+
+function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
+  const names = sources.filter(isRunbook).map((source) => source.name)
+  const hint = suggest(name, names) ?? 'This worker has no runbooks.'
+  const own = hint.startsWith('Did you mean')
+    ? ''
+    : ' For your own runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
+  return `There is no runbook "${name}". ${hint} \`quorate runbooks\` and the workflow quorate-START-HERE list all runbooks.${own}`
+}
+
+/** Returns the YAML files in a directory, without tests. */
+async function runbookFilesIn(directory: string): Promise<readonly string[]> {
+  if (!existsSync(directory)) return []
+  const names = await readdir(directory)
+  return names
+    .filter((name) => /\.ya?ml$/i.test(name) && !/\.test\.ya?ml$/i.test(name))
+    .toSorted()
+    .map((name) => join(directory, name))
+}

@@ -1,0 +1,94 @@
+import { InputError } from '../../activities/common/failure.ts'
+import { readTextSync } from '../../activities/common/text-file.ts'
+import { actionFrom } from '../../activities/custom/custom-action.ts'
+import { kindFrom } from '../../activities/custom/custom-kind.ts'
+import type { Action } from '../../activities/engine/action/action.ts'
+import type { Environment } from '../../activities/engine/action/environment.ts'
+import { type OwnAction, readOwnAction } from '../../dsl/compile/own-action.ts'
+import { type OwnKind, readOwnKind } from '../../dsl/compile/own-kind.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import type { Checked } from '../../dsl/yaml/problem.ts'
+import type { Own } from './own-actions.ts'
+
+export interface ServedActions {
+  /** The built-in actions and those of users. */
+  readonly actions: ReadonlyMap<string, Action>
+  readonly kinds: Environment['kinds']
+  /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
+  readonly refuseOutdated: (names: readonly string[]) => void
+}
+
+/**
+ * Makes actions and kinds that read their files at each use, so that an edit applies at once. Runbooks were compiled
+ * against what an action declared at the start, so an action that declares something else is refused.
+ */
+export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): ServedActions {
+  const current = new Map(own.actions.map((first) => [first.spec.name, followAction(first)]))
+  const actions = Object.assign(new Map(builtIn), { broken: own.broken })
+  for (const first of own.actions) {
+    const read = current.get(first.spec.name) ?? (() => first)
+    const prepare: Action['prepare'] = (raw) => actionFrom(read()).prepare(raw)
+    actions.set(first.spec.name, { ...actionFrom(first), ofUser: true, prepare })
+  }
+  const kinds = own.kinds.map((first) => {
+    const read = followKind(first, actions)
+    return [first.name, () => kindFrom(read(), actions)] as const
+  })
+  return {
+    actions,
+    kinds: new Map(kinds),
+    refuseOutdated: (names) => names.forEach((name) => current.get(name)?.()),
+  }
+}
+
+const followAction = ({ file, spec }: OwnAction): (() => OwnAction) =>
+  followFile(
+    file,
+    `The action ${spec.name}`,
+    readOwnAction,
+    (edited) => JSON.stringify(edited.spec) === JSON.stringify(spec),
+  )
+
+const followKind = ({ file, name }: OwnKind, actions: ReadonlyMap<string, Action>): (() => OwnKind) =>
+  followFile(
+    file,
+    `The kind ${name}`,
+    (_, text) => readOwnKind(file, text, actions),
+    (edited) => edited.name === name,
+  )
+
+/** Returns a function that gives the present content of a file, or throws `InputError`. */
+function followFile<Value>(
+  file: string,
+  what: string,
+  parse: (file: string, text: string) => Checked<Value>,
+  fits: (edited: Value) => boolean,
+): () => Value {
+  let last: { readonly text: string; readonly value: Value } | undefined
+  return () => {
+    const text = readOrRefuse(file, what)
+    if (last?.text === text) return last.value
+    const read = parse(file, text)
+    if (!read.ok)
+      throw new InputError(
+        `${what} was edited, and has errors.\n${printProblems(read.problems, new Map([[file, text]])).trim()}`,
+      )
+    if (!fits(read.value))
+      throw new InputError(
+        `${what} declares something else in ${file} than when the worker started. Restart the worker.`,
+      )
+    last = { text, value: read.value }
+    return read.value
+  }
+}
+
+function readOrRefuse(file: string, what: string): string {
+  try {
+    return readTextSync(file)
+  } catch (error) {
+    throw new InputError(
+      `${what} cannot be read: ${messageOf(error)}. Put the file back, or restart the worker.`,
+    )
+  }
+}

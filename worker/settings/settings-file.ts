@@ -1,0 +1,23 @@
+import { InputError } from '../../activities/common/failure.ts'
+import { readTextSync } from '../../activities/common/text-file.ts'
+import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import type { Problem } from '../../dsl/yaml/problem.ts'
+
+/** Reads a file that a setting names. Throws `InputError` with the advice when that fails. */
+export async function readSettingsFile(title: string, file: string, advice: string): Promise<string> {
+  try {
+    return readTextSync(file)
+  } catch (error) {
+    throw unreadableFile(title, file, advice, error)
+  }
+}
+
+export function unreadableFile(title: string, file: string, advice: string, error: unknown): InputError {
+  const reason = errorCodeOf(error) === 'ENOENT' ? 'does not exist' : `cannot be read (${messageOf(error)})`
+  return new InputError(`${title} ${file} ${reason}: ${advice}`, { cause: error })
+}
+
+/** Makes the error for an invalid file. It shows each problem with its position. */
+export const invalidFile = (title: string, file: string, text: string, problems: readonly Problem[]) =>
+  new InputError(`${title} has errors.\n${printProblems(problems, new Map([[file, text]]))}`)

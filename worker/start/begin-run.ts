@@ -1,0 +1,191 @@
+import type { Client } from '@temporalio/client'
+import type { Environment } from '../../activities/engine/action/environment.ts'
+import { InputError } from '../../activities/common/failure.ts'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import { limits } from '../../dsl/expression/functions/work.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { catalogueId, reportPage, type UiPaths } from '../../dsl/pages/run-page.ts'
+import { isUnnamed } from '../../dsl/policy/person.ts'
+import { needsName, unanswerable } from '../../dsl/policy/policy-fits.ts'
+import type { Policy } from '../../dsl/policy/policy.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { invalidTimes } from '../../dsl/expression/waited-time.ts'
+import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
+import type {
+  FleetLoaded,
+  FleetLoadRequest,
+  LoadedRun,
+  LoadRequest,
+} from '../../workflows/contract/run-api.ts'
+import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
+import type { Announcing } from '../../workflows/contract/notices.ts'
+import type { Channels } from '../notifications/channels.ts'
+import { admit } from '../admission/admit.ts'
+import type { Authority } from '../admission/authority.ts'
+import { identify, type Starter } from '../admission/identify.ts'
+import { targetOf, targetOfRun } from '../../dsl/policy/permit.ts'
+import { clusterOf } from '../../audit/record/from-run.ts'
+import { checkStart } from './check-start.ts'
+import { readPlanPin, requireSameLock } from './plan-pin.ts'
+import { loadFleet } from './fleet.ts'
+import { type Loaded, loadRunbook } from './load.ts'
+import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
+
+export interface BeginOptions {
+  readonly catalogue: Catalogue
+  /** Throws `InputError` if the file of one of these actions was edited, and the worker cannot follow. */
+  readonly refuseOutdated?: (actions: readonly string[]) => void
+  readonly environment: Environment
+  readonly client: Client
+  /** Directories with runbooks. */
+  readonly runbooks: readonly string[]
+  /** Reads the policy for a start. Throws `InputError` if it is invalid. */
+  readonly policy: () => Promise<Policy | undefined>
+  readonly authority: Authority
+  readonly heartbeatTimeoutMs: number
+  /** Tells whether the server has the search attributes of runs. */
+  readonly attributes: () => Promise<boolean>
+  /** Reads the channels for notices. */
+  readonly channels: () => Promise<Channels>
+  readonly remindAfterMs: number
+  readonly ui: UiPaths
+  /** The address of `quorate audit serve`, if it is known. */
+  readonly recordUrl?: string | undefined
+}
+
+/** Loads the runbook of a run, checks the request, and records the beginning of the run. Throws `InputError`. */
+export async function beginRun(request: LoadRequest, options: BeginOptions): Promise<LoadedRun> {
+  const { catalogue, environment, runbooks: directories } = options
+  const { runbook, inputs, planId } = request
+  if (isFromCatalogue(request.run.id)) await renewLinks(options)
+  const starter = await identify(options.authority, await options.policy(), request)
+  const inventory = await environment.inventory()
+  const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
+  const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
+  const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
+  const begun = await withContext(loaded, request.run, starter, options)
+  const run: LoadedRun = {
+    ...begun,
+    ...(await checkStart(begun, request.run.id, { ...options, inventory })),
+    ...probe,
+    ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
+    ...(planId !== undefined && { plan: await readPlanPin(options.client, planId, loaded) }),
+  }
+  const pin = run.plan ?? request.plan
+  if (pin?.lock !== undefined) requireSameLock(pin, run)
+  const admission = await admit(options.authority, {
+    run: request.run,
+    starter,
+    loaded: isChecked || run.lock ? { ...run, preflight: true } : run,
+    given: inputs,
+    target: targetOfRun(run, clusterOf(run), inventory),
+    inventory,
+    catalogue,
+  })
+  const recorded = await recordBeginning(admission, request, options)
+  if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
+  return recorded
+}
+
+/** Gives the links of the catalogue new IDs. A run does not depend on that. */
+const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
+  client.workflow
+    .getHandle(catalogueId(ui.taskQueue))
+    .signal('show')
+    .catch(() => undefined)
+
+/** Loads the runbook of a fleet, checks the request, and records the beginning. Throws `InputError`. */
+export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
+  const { catalogue, environment, runbooks: directories } = options
+  const { input: inputs, run } = request
+  const starter = await identify(
+    options.authority,
+    await options.policy(),
+    { ...request, runbook: '', inputs },
+    true,
+  )
+  const inventory = await environment.inventory()
+  const { loaded: first, ...fleet } = await loadFleet({ input: inputs, directories, catalogue, inventory })
+  const loaded = await withContext(first, run, starter, options)
+  const named = targetOfRun(loaded, undefined, inventory)
+  const target = targetOf({ ...named, clusters: [...named.clusters, ...fleet.clusters] }, inventory)
+  const admission = await admit(options.authority, {
+    run,
+    starter,
+    loaded,
+    given: inputs,
+    target,
+    inventory,
+    catalogue,
+  })
+  return { ...fleet, loaded: await recordBeginning(admission, request, options) }
+}
+
+/** Adds the person who started the run, the policy, and the settings of this worker. */
+export async function withContext(
+  loaded: Loaded,
+  run: LoadRequest['run'],
+  { by: person, signer, policy, overrides, isRequest }: Starter,
+  options: BeginOptions,
+): Promise<LoadedRun> {
+  const { attributes, heartbeatTimeoutMs, ui, recordUrl } = options
+  refuseSecrets(loaded)
+  options.refuseOutdated?.(Object.keys(loaded.program.actions))
+  // The person who confirms a request becomes its requester.
+  const requester = isRequest ? 'the requester' : person
+  const unmet = [
+    ...new Set(unanswerable(loaded.program, policy, requester)),
+    ...invalidTimes(loaded.program.steps, loaded.inputs, Date.now()),
+    ...(overrides.length > 0 && policy !== undefined && isUnnamed(requester)
+      ? [needsName('An override')]
+      : []),
+  ]
+  if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was touched.`)
+  return {
+    ...loaded,
+    ...(policy !== undefined && { policy }),
+    by: person,
+    ...(signer !== undefined && { signer }),
+    attributes: await attributes(),
+    heartbeatTimeoutMs,
+    evidence: true,
+    inTurns: true,
+    longLoops: true,
+    expressionSteps: limits.steps,
+    marks: true,
+    taskTimeoutMs: workflowTaskTimeout,
+    announces: await announcing(options),
+    ui,
+    ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
+  }
+}
+
+/** A broken channel file may be repaired before the run needs it. */
+async function announcing({ channels, remindAfterMs }: BeginOptions): Promise<Announcing> {
+  const events = await channels().then(
+    (all) => [...new Set(Object.values(all).flatMap((channel) => channel.events))],
+    () => ['waiting', 'reminder', 'answered', 'failed', 'done'] as const,
+  )
+  return { events, remindAfterMs }
+}
+
+/**
+ * Throws `InputError` for a secret, because everybody can read Temporal's history, and the record keeps it for years.
+ */
+function refuseSecrets({ program, inputs }: Loaded): void {
+  const found = (part: object): string => secrets.named(JSON.stringify(part)).join(', ')
+  const [inProgram, inInputs] = [found(program), found(inputs)]
+  if (inProgram !== '')
+    throw new InputError(
+      `The runbook contains a secret (${inProgram}). Write env:NAME or file:PATH instead. Nothing was touched.`,
+    )
+  if (inInputs !== '')
+    throw new InputError(
+      `An input contains a secret (${inInputs}), which is now in Temporal's history. Replace that secret, and write env:NAME or file:PATH instead. Nothing was touched.`,
+    )
+}
+
+/** Returns true if the run changes its cluster, and the inventory has `probe: true` for it. */
+function wantsProbe(loaded: Loaded, { clusters }: Inventory): boolean {
+  return loaded.program.effect !== 'read' && clusters[clusterOf(loaded) ?? '']?.probe === true
+}

@@ -1,0 +1,33 @@
+import { createHash } from 'node:crypto'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import type { LoadedRun } from '../../workflows/contract/run-api.ts'
+import type { Channels } from '../notifications/channels.ts'
+import { checkNames } from './check-names.ts'
+import { chooseLock } from './choose-lock.ts'
+
+interface StartOptions {
+  readonly catalogue: Catalogue
+  readonly inventory: Inventory
+  readonly channels: () => Promise<Channels>
+}
+
+/** Chooses the lock of a run without a cluster, and checks the names in the steps of any run. Throws `InputError`. */
+export async function checkStart(
+  loaded: Pick<LoadedRun, 'program' | 'inputs' | 'by' | 'inventory' | 'warnings'>,
+  id: string,
+  { catalogue, inventory, channels: readChannels }: StartOptions,
+): Promise<Pick<LoadedRun, 'lock' | 'refusal' | 'warnings'>> {
+  const { program, inputs, by, inventory: read = {} } = loaded
+  // `run.startedAt` is left out, so that nothing which depends on it counts as known.
+  const run = { program, given: { inputs, inventory: read, run: { id, runbook: program.name, by } } }
+  const lock = await chooseLock(run, inventory)
+  const channels = await readChannels().then(Object.keys, () => [])
+  const names = await checkNames(run, lock, { catalogue, inventory, channels })
+  const checked = { ...names, warnings: [...(loaded.warnings ?? []), ...(names.warnings ?? [])] }
+  if (lock === undefined) return checked
+  const entries = (lock.hosts ?? []).map((host) => inventory.hosts[host])
+  const digest = createHash('sha256').update(canonicalText({ lock, inputs, read, entries })).digest('hex')
+  return { lock: { ...lock, digest }, ...checked }
+}

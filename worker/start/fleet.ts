@@ -1,0 +1,125 @@
+import { z } from 'zod'
+import { InputError } from '../../activities/common/failure.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { durationRule, parseDuration } from '../../dsl/util/duration.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { suggest } from '../../dsl/util/near.ts'
+import type { Json, Program } from '../../dsl/program/program.ts'
+import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
+import type { FleetLoaded } from '../../workflows/contract/run-api.ts'
+import { compiledOnce, type Loaded, loadRunbook } from './load.ts'
+import { readRunbooks } from '../runbooks/runbooks.ts'
+
+export interface FleetOptions {
+  readonly input: Json
+  readonly directories: readonly string[]
+  readonly catalogue: Catalogue
+  readonly inventory: Inventory
+}
+
+/**
+ * Checks the request for a fleet. It checks the inputs of the runbook for each cluster, so that the fleet changes
+ * nothing if one of them is invalid. Throws `InputError` with all problems.
+ */
+export async function loadFleet(
+  options: FleetOptions,
+): Promise<Omit<FleetLoaded, 'loaded'> & { readonly loaded: Loaded }> {
+  const request = requestIn(options.input)
+  const { runbook, inputs = {}, atOnce = 1 } = request
+  refuseUnfit(compiledOnce(runbook, await readRunbooks(options.directories), options.catalogue).program)
+  const clusters = inOrder(request, options.inventory)
+  const problems: string[] = []
+  let first: Loaded | undefined
+  for (const cluster of clusters) {
+    try {
+      const loaded = await loadRunbook({ ...options, runbook, inputs: { ...inputs, cluster } })
+      first ??= loaded
+    } catch (error) {
+      if (!(error instanceof InputError)) throw error
+      if (!problems.includes(error.message)) problems.push(error.message)
+    }
+  }
+  if (first === undefined || problems.length > 0) throw new InputError(problems.join('\n'))
+  const title = `${first.program.title}, on ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'}`
+  const loaded = { hash: first.hash, program: { ...first.program, title }, inputs }
+  return {
+    runbook,
+    clusters,
+    inputs,
+    atOnce,
+    health: healthOf(
+      soakMs(request),
+      clusters.some((name) => options.inventory.clusters[name]?.kind !== undefined),
+    ),
+    loaded,
+  }
+}
+
+const requestSchema = z.strictObject({
+  runbook: z.string().min(1),
+  clusters: z.union([z.string(), z.array(z.string())]),
+  inputs: z.record(z.string(), z.json()).optional(),
+  atOnce: z.int().min(1).max(100).optional(),
+  canary: z.string().optional(),
+  soak: z
+    .string()
+    .refine((text) => parseDuration(text) !== undefined, { error: durationRule })
+    .optional(),
+})
+
+/** A `FleetRequest`. */
+type Request = z.output<typeof requestSchema>
+
+function requestIn(input: Json): Request {
+  const checked = requestSchema.safeParse(input)
+  if (checked.success) return checked.data
+  const wrong = checked.error.issues.map(
+    ({ path, message }) => `${path.map(String).join('.') || 'the input'}: ${message}`,
+  )
+  throw new InputError(
+    `The input of a fleet is {"runbook", "clusters", "inputs", "atOnce", "canary", "soak"}. Nothing was touched.\n${wrong.join('\n')}`,
+  )
+}
+
+/** Returns the selected clusters by name, with the canary first. */
+function inOrder({ clusters, canary }: Request, inventory: Inventory): readonly string[] {
+  const selected = selectClusters(clusters, inventory.clusters)
+  if (!selected.ok) throw new InputError(`${selected.message} Nothing was touched.`)
+  const { names } = selected
+  if (canary === undefined) return names
+  if (!names.includes(canary))
+    throw new InputError(
+      `The canary "${canary}" is not one of the selected clusters. ${suggest(canary, names) ?? ''} Nothing was touched.`,
+    )
+  return [canary, ...names.filter((name) => name !== canary)]
+}
+
+/** Throws `InputError` if a runbook cannot run on several clusters. */
+function refuseUnfit({ name, inputs, quorum, cluster, lock, effect }: Program): void {
+  if (inputs['cluster']?.type !== 'cluster')
+    throw new InputError(`${name} has no input "cluster", so it cannot run on a fleet.`)
+  if (cluster === undefined && (lock !== undefined || effect !== 'read'))
+    throw new InputError(
+      `${name} locks no cluster, so it cannot run on a fleet. Start it with \`quorate run\`.`,
+    )
+  if (quorum === 'lost')
+    throw new InputError(`${name} is for a cluster that has lost its quorum. Run it on that cluster only.`)
+}
+
+const soakMs = ({ soak }: Request): number => (soak === undefined ? 0 : (parseDuration(soak) ?? 0))
+
+const settlesWithinMs = 2 * 60_000
+
+function healthOf(stableMs: number, hasOtherKinds: boolean): FleetLoaded['health'] {
+  const source = 'gate.healthy && gate.problems.size() == 0'
+  return {
+    action: hasOtherKinds ? 'cluster.inspect' : 'etcd.inspect',
+    gate: {
+      until: { source, at: { line: 1, column: 1 }, roots: ['gate'] },
+      scope: {},
+      everyMs: 1000,
+      stableMs,
+      timeoutMs: stableMs + settlesWithinMs,
+    },
+  }
+}

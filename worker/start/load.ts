@@ -1,0 +1,131 @@
+import { createHash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { InputError } from '../../activities/common/failure.ts'
+import { secrets } from '../../activities/common/redact/secrets.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import { inventoryFacts } from '../../dsl/inventory/inventory-facts.ts'
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { keepInventory } from '../../dsl/inventory/kept-inventory.ts'
+import { render } from '../../dsl/expression/expression.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
+import type { Json, Program } from '../../dsl/program/program.ts'
+import { runOptionsKey } from '../../dsl/program/run-options.ts'
+import { readRunbooks, runbookNamed, type RunbookOnDisk } from '../runbooks/runbooks.ts'
+
+export interface LoadOptions {
+  readonly runbook: string
+  readonly inputs: Json
+  readonly directories: readonly string[]
+  readonly catalogue: Catalogue
+  readonly inventory: Inventory
+}
+
+export interface Loaded {
+  readonly program: Program
+  readonly inputs: Readonly<Record<string, Json>>
+  /** What the run keeps of the inventory. */
+  readonly inventory?: Readonly<Record<string, Json>>
+  /** The SHA-256 of `inventory` and of the selected hosts. */
+  readonly inventoryDigest?: string
+  /** The SHA-256 of the program's canonical JSON, in hex. */
+  readonly hash: string
+  /** About the files of the runbook, one line each. */
+  readonly warnings?: readonly string[]
+}
+
+/** Finds and compiles a runbook, and checks its inputs. Throws `InputError`. */
+export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
+  const { runbook, inputs, directories, catalogue, inventory } = options
+  const { program, hash, warnings } = compiledOnce(runbook, await readRunbooks(directories), catalogue)
+  const checked = checkInputs(program.inputs, inputs, inventory)
+  if (!checked.ok) {
+    throw new InputError(
+      `The inputs of "${runbook}" are invalid. Nothing was touched.\n${inputProblemsText(checked.problems)}${optionHint(checked.problems)}`,
+    )
+  }
+  refuseUnknownCluster(program, checked.value)
+  const loaded = {
+    program,
+    inputs: checked.value,
+    hash,
+    ...(warnings.length > 0 && { warnings }),
+    ...keptOf(program, checked.value, inventory),
+  }
+  return { ...loaded, ...digestOf(loaded) }
+}
+
+function digestOf({ program, inputs, inventory }: Loaded): Pick<Loaded, 'inventoryDigest'> {
+  const selected = Object.entries(inputs).filter(([name]) => program.inputs[name]?.type === 'hosts')
+  if (selected.length === 0 && inventory === undefined) return {}
+  const text = canonicalText({ selected, inventory: inventory ?? {} })
+  return { inventoryDigest: createHash('sha256').update(text).digest('hex') }
+}
+
+/** Throws `InputError` for what the inventory lacks, and for a secret, which Temporal and the record would keep. */
+function keptOf(program: Program, inputs: Loaded['inputs'], all: Inventory): Pick<Loaded, 'inventory'> {
+  const kept = keepInventory(program, inputs, inventoryFacts(all))
+  if (!kept.ok)
+    throw new InputError(
+      `"${program.name}" cannot run with this inventory. Nothing was touched.\n${kept.problems.join('\n')}`,
+    )
+  const { inventory } = kept
+  if (inventory === undefined) return {}
+  const found = secrets.named(JSON.stringify(inventory)).join(', ')
+  if (found === '') return { inventory }
+  throw new InputError(
+    `The runbook reads a secret from the inventory (${found}). Write env:NAME or file:PATH there instead. Nothing was touched.`,
+  )
+}
+
+const optionHint = (problems: readonly { readonly input: string }[]): string =>
+  problems.some(({ input }) => input === 'by' || input === 'reason')
+    ? `\nYour name and your reason go here: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
+    : ''
+
+interface Compiled {
+  readonly program: Program
+  readonly hash: string
+  readonly warnings: readonly string[]
+}
+
+/** The runbooks that were read last, with the programs compiled from them. They rarely change between two runs. */
+let last:
+  | {
+      readonly sources: readonly RunbookOnDisk[]
+      readonly catalogue: Catalogue
+      readonly compiled: Map<string, Compiled>
+    }
+  | undefined
+
+/** Throws `InputError` for an unknown or invalid runbook. */
+export function compiledOnce(
+  name: string,
+  sources: readonly RunbookOnDisk[],
+  catalogue: Catalogue,
+): Compiled {
+  if (last?.catalogue !== catalogue || !isDeepStrictEqual(last.sources, sources))
+    last = { sources, catalogue, compiled: new Map() }
+  const known = last.compiled.get(name)
+  if (known) return known
+  const { program, warnings } = runbookNamed(name, sources, catalogue)
+  const compiled = { program, hash: hashOf(program), warnings }
+  last.compiled.set(name, compiled)
+  return compiled
+}
+
+/** An expression such as `inputs.clusters[0]` fails for an empty list. */
+function refuseUnknownCluster({ name, cluster }: Program, inputs: Loaded['inputs']): void {
+  if (cluster === undefined) return
+  try {
+    render(cluster, { inputs, vars: {}, steps: {} })
+  } catch (error) {
+    throw new InputError(
+      `The inputs of "${name}" do not say which cluster to lock: ${messageOf(error)} Nothing was touched.`,
+    )
+  }
+}
+
+export const hashOf = (program: Program): string =>
+  createHash('sha256').update(canonicalText(program)).digest('hex')

@@ -1,0 +1,78 @@
+import type { Action, NameKind } from '../../activities/engine/action/action.ts'
+import { isNoHost } from '../../dsl/inventory/backup-settings.ts'
+import type { ActionSpec } from '../../dsl/program/action-spec.ts'
+import type { Json, Template } from '../../dsl/program/program.ts'
+import { isJsonList, isJsonMap, own, recordOf } from '../../dsl/util/json.ts'
+import { cached } from '../../dsl/util/cached.ts'
+import { type Knowledge, predictTemplate } from '../../workflows/plan/plan-knowledge.ts'
+
+export type NamingAction = ActionSpec & Pick<Action, 'names'>
+
+type NamedInputs = Readonly<Record<string, NameKind>>
+
+/** These inputs mean the same in every built-in action. */
+const usual: NamedInputs = {
+  cluster: 'cluster',
+  host: 'host',
+  hosts: 'host',
+  secrets: 'secret',
+  secretHeaders: 'secret',
+}
+
+/** Other actions with a `member` also take one that the inventory does not have yet, or has no more. */
+const special: Readonly<Record<string, NamedInputs>> = {
+  'dir.copy': { from: 'host', to: 'host' },
+  'dir.same': { from: 'host', to: 'host' },
+  'etcd.alarm.disarm': { member: 'member' },
+  'etcd.binary.match': { from: 'host' },
+  'etcd.bootstrap.register': { registry: 'cluster' },
+  'etcd.config.write': { from: 'host' },
+  'etcd.defragment': { member: 'member' },
+  'etcd.destination.check': { member: 'member' },
+  'etcd.leader.move': { from: 'member' },
+  'etcd.member.down': { member: 'member' },
+  'etcd.member.update': { member: 'member' },
+  'inventory.move': { member: 'member' },
+  'recover.plan': { snapshotHost: 'host', survivor: 'host' },
+  'snapshot.distribute': { to: 'host' },
+}
+
+/** These inputs name a host, a bucket or the worker's machine. The action checks the last two. */
+const places: Readonly<Record<string, string>> = {
+  'recover.plan': 'snapshotHost',
+  'snapshot.distribute': 'host',
+}
+
+export const namesPlace = (action: string, input: string, value: string): boolean =>
+  isNoHost(value) && own(places, action) === input
+
+/** The inputs of an action whose values have to be known to the worker. */
+export const namedInputsOf = cached(({ name, names, input }: NamingAction): readonly [string, NameKind][] =>
+  Object.entries(names ?? { ...usual, ...own(special, name) }).filter(([field]) =>
+    Object.hasOwn(recordOf(input['properties']), field),
+  ),
+)
+
+export interface KnownTexts {
+  /** Without empty texts, which stand for none. */
+  readonly texts: readonly string[]
+  /** False if only the run will know some of them. */
+  readonly complete: boolean
+}
+
+/** The texts in a value, as far as they are known: the value itself, or the items of a list or a map. */
+export function knownTexts(template: Template | undefined, knowledge: Knowledge): KnownTexts {
+  if (template === undefined) return { texts: [], complete: true }
+  if (template.kind === 'list' || template.kind === 'map') {
+    const items = template.kind === 'list' ? template.items : Object.values(template.entries)
+    const each = items.map((item) => knownTexts(item, knowledge))
+    return { texts: each.flatMap(({ texts }) => texts), complete: each.every(({ complete }) => complete) }
+  }
+  const one = predictTemplate(template, knowledge)
+  return one.kind === 'value' ? { texts: textsIn(one.value), complete: true } : { texts: [], complete: false }
+}
+
+export function textsIn(value: Json = null): readonly string[] {
+  const items = isJsonList(value) ? value : isJsonMap(value) ? Object.values(value) : [value]
+  return items.filter((item): item is string => typeof item === 'string' && item !== '')
+}

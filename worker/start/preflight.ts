@@ -1,0 +1,82 @@
+import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { ApplicationFailure } from '@temporalio/common'
+import type { Action } from '../../activities/engine/action/action.ts'
+import type { Environment } from '../../activities/engine/action/environment.ts'
+import { unrecorded } from '../../activities/engine/action/record.ts'
+import { executeAction } from '../../activities/engine/execute/execute.ts'
+import { findUnmetPreconditions } from '../../activities/engine/execute/preflight.ts'
+import { type HostOwners, whyOutsideLock } from '../../dsl/inventory/lock-rules.ts'
+import type { PlanPorts } from '../../workflows/contract/plan.ts'
+import type { UnmetPrecondition } from '../../workflows/contract/ports.ts'
+import type { PreflightRequest, UpcomingChange } from '../../workflows/contract/preflight.ts'
+import { StepFailure } from '../../workflows/interpreter/failure.ts'
+import { findUpcomingChanges } from '../../workflows/plan/upcoming-changes.ts'
+import { whyNoHost } from './check-names.ts'
+import { namedInputsOf, textsIn } from './named-inputs.ts'
+
+interface Options {
+  readonly catalogue: ReadonlyMap<string, Action>
+  readonly environment: Environment
+}
+
+/** Finds the changes that a run will make, and returns those whose preconditions are not met. Changes nothing. */
+export async function preflight(
+  request: PreflightRequest,
+  { catalogue, environment }: Options,
+  signal: AbortSignal,
+): Promise<readonly UnmetPrecondition[]> {
+  const { run, optionalToo = false } = request
+  const id = randomUUID()
+  // These reads are not steps of the run. They are not recorded, and share no remote job with the later step.
+  const read: PlanPorts['read'] = async ({ action: name, step, ...call }) => {
+    const action = catalogue.get(name)
+    if (action?.effect !== 'read')
+      throw new StepFailure('failed', `This worker has no reading action ${name}.`)
+    const attempt = { id, number: 1, timeoutMs: call.timeoutMs, signal, heartbeat: () => undefined }
+    const asked = { ...call, run, step: `preflight-${id.slice(0, 8)}/${step}` }
+    return executeAction(action, asked, { ...environment, record: unrecorded }, attempt).catch(
+      (error: unknown) => {
+        throw error instanceof ApplicationFailure ? new StepFailure('failed', error.message) : error
+      },
+    )
+  }
+  // A long loop must not hold up the heartbeats and the other activities of this thread.
+  let steps = 0
+  const changes = await findUpcomingChanges(request, read, () =>
+    ++steps % 200 === 0 ? setImmediate() : undefined,
+  )
+  const outside = outsideLock(changes, request, catalogue, await environment.inventory())
+  if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
+  const unmet = await findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
+  return withinPayload([...(optionalToo ? outside : []), ...unmet])
+}
+
+const mostUnmet = 1000
+
+/** A long loop may have more refusals than Temporal accepts as a result. Those that end the run come first then. */
+function withinPayload(unmet: readonly UnmetPrecondition[]): readonly UnmetPrecondition[] {
+  if (unmet.length <= mostUnmet) return unmet
+  return unmet.toSorted((a, b) => Number(a.optional) - Number(b.optional)).slice(0, mostUnmet)
+}
+
+/** The start of the run has checked the hosts that were known then. These may come from what the run has read since. */
+function outsideLock(
+  changes: readonly UpcomingChange[],
+  { lock }: PreflightRequest,
+  catalogue: Options['catalogue'],
+  inventory: HostOwners,
+): readonly UnmetPrecondition[] {
+  if (lock === undefined) return []
+  return changes.flatMap(({ step, summary, optional, action: name = '', with: given }) => {
+    const action = catalogue.get(name)
+    if (action === undefined) return []
+    const hosts = namedInputsOf(action).flatMap(([input, kind]) =>
+      kind === 'host' ? textsIn(given[input]) : [],
+    )
+    const why =
+      hosts.map((host) => whyNoHost(inventory, host)).find((one) => one !== undefined) ??
+      whyOutsideLock({ name, effect: action.effect, with: given }, lock, inventory)
+    return why === undefined ? [] : [{ step, summary, optional, why }]
+  })
+}

@@ -1,0 +1,134 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Context } from '@temporalio/activity'
+import { type Client, WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client'
+import { defaultPayloadConverter } from '@temporalio/common'
+import { z } from 'zod'
+import { backUpContinuously, type WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
+import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
+import type { RunMemo } from '../../workflows/contract/run-api.ts'
+import type { Gate } from '../admission/gate.ts'
+import { ticketOf } from '../admission/identify.ts'
+import { ownLocks } from '../locks/holder.ts'
+
+/** Joins the continuous backup with Temporal. */
+
+export const continuousClusters = (clusters: readonly Cluster[]): readonly string[] =>
+  clusters.filter(({ backup }) => backup?.continuous).map(({ name }) => name)
+
+export interface ContinuousStarting {
+  readonly client: Client
+  readonly taskQueue: string
+  readonly heartbeatTimeoutMs: number
+  readonly inventory: () => Promise<Inventory>
+  readonly say: (line: string) => void
+}
+
+const startEveryMs = 60_000
+
+/** Starts the workflow of each cluster that has a continuous backup, and again if somebody ends it. */
+export function keepContinuousBackups(options: ContinuousStarting): { close(): Promise<void> } {
+  const stop = new AbortController()
+  const ended = keepStarting(options, stop.signal)
+  return {
+    async close() {
+      stop.abort()
+      await ended
+    },
+  }
+}
+
+async function keepStarting(options: ContinuousStarting, signal: AbortSignal): Promise<void> {
+  const { client, taskQueue, heartbeatTimeoutMs, inventory, say } = options
+  let [started, startedMs, failures] = ['', 0, 0]
+  do {
+    try {
+      const wanted = continuousClusters(Object.values((await inventory()).clusters))
+      const isDue = wanted.join() !== started || Date.now() - startedMs > startEveryMs
+      for (const cluster of isDue ? wanted : [])
+        await client.withAbortSignal(AbortSignal.any([signal]), () =>
+          client.workflow.start('quorateContinuousBackup', {
+            workflowId: continuousBackupId(cluster),
+            workflowIdConflictPolicy: 'USE_EXISTING',
+            taskQueue,
+            args: [cluster, heartbeatTimeoutMs],
+          }),
+        )
+      if (isDue) [started, startedMs] = [wanted.join(), Date.now()]
+      failures = 0
+    } catch (error) {
+      if (++failures === 3 && started !== '') say(`Continuous backups cannot be started: ${messageOf(error)}`)
+    }
+  } while (await sleep(5000, true, { signal }).catch(() => false))
+}
+
+export interface ChangesOptions {
+  readonly client: Client
+  readonly gate: Gate
+  readonly environment: EtcdEnvironment
+  readonly notify: (request: NotifyRequest) => Promise<unknown>
+  readonly say: (line: string) => void
+}
+
+/** The activity `quorate.changes`. */
+export async function storeChanges(cluster: string, options: ChangesOptions): Promise<void> {
+  const { environment, notify, say } = options
+  const context = Context.current()
+  const { cancellationSignal: signal, info } = context
+  const run = { id: continuousBackupId(cluster), key: '', runbook: 'continuous backup', hash: '', cluster }
+  await backUpContinuously(cluster, {
+    environment,
+    signal,
+    onProgress: (whole) => context.heartbeat(whole),
+    tell(text, isBad) {
+      say(text)
+      const name = `${run.id}/${Date.now()}`
+      notify({ run, step: '', text, name, ...(isBad && { event: 'failed' }) }).catch(() => undefined)
+    },
+    takeSnapshot: (reason) => startSnapshot(options, info.taskQueue, cluster, reason),
+  })
+  signal.throwIfAborted()
+}
+
+async function startSnapshot(
+  { client, gate }: ChangesOptions,
+  taskQueue: string,
+  cluster: string,
+  reason: string,
+): Promise<boolean> {
+  if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
+  const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
+  try {
+    // The ID is the same for a minute, so two workers start one run.
+    const workflowId = `etcd-backup-${cluster}-${Math.floor(Date.now() / 60_000).toString(36)}`
+    await gate.issueTicket(ticketOf(workflowId, 'etcd-backup', { cluster }))
+    await client.workflow.start('etcd-backup', {
+      workflowId,
+      taskQueue,
+      args: [{ cluster }],
+      memo: { ...memo },
+    })
+    return true
+  } catch (error) {
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return false
+    throw error
+  }
+}
+
+/** Reads what the worker at a cluster's continuous backup has last reported. Empty if none has. */
+export async function readWholeTimes(client: Client, cluster: string): Promise<WholeTimes> {
+  try {
+    const { raw } = await client.workflow.getHandle(continuousBackupId(cluster)).describe()
+    const [payload] = raw.pendingActivities?.[0]?.heartbeatDetails?.payloads ?? []
+    return (
+      z.record(z.string(), z.number()).safeParse(payload && defaultPayloadConverter.fromPayload(payload))
+        .data ?? {}
+    )
+  } catch (error) {
+    if (error instanceof WorkflowNotFoundError) return {}
+    throw error
+  }
+}

@@ -1,0 +1,60 @@
+import { once } from 'node:events'
+import {
+  type Client,
+  WorkflowExecutionAlreadyStartedError,
+  WorkflowFailedError,
+  type WorkflowHandle,
+} from '@temporalio/client'
+import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
+import type { ExternalActivityCall } from '../../activities/engine/action/action.ts'
+import { ActionError, UnknownOutcomeError } from '../../activities/common/failure.ts'
+import type { Gate } from '../admission/gate.ts'
+import type { Json } from '../../dsl/program/program.ts'
+import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
+
+/**
+ * Runs an activity of other workers and returns its result. A second call with the same `key` returns the result of the
+ * first, or waits for it. After a failure it runs the activity again.
+ */
+export async function runElsewhere(
+  { client, taskQueue, gate }: { readonly client: Client; readonly taskQueue: string; readonly gate: Gate },
+  { key, ...request }: ExternalActivityCall,
+  signal: AbortSignal,
+): Promise<Json> {
+  const workflowId = `quorate-activity/${key}`
+  await gate.issueTicket({ id: workflowId, request })
+  const handle = await client.workflow
+    .start<ElsewhereWorkflow>('quorateActivity', {
+      taskQueue,
+      workflowId,
+      args: [request],
+      workflowIdReusePolicy: 'ALLOW_DUPLICATE_FAILED_ONLY',
+    })
+    .catch((error: unknown): WorkflowHandle<ElsewhereWorkflow> => {
+      if (error instanceof WorkflowExecutionAlreadyStartedError) return client.workflow.getHandle(workflowId)
+      throw error
+    })
+  const aborted = once(signal, 'abort').then((): never => {
+    throw signal.reason
+  })
+  try {
+    return await Promise.race([handle.result(), aborted])
+  } catch (error) {
+    throw error instanceof WorkflowFailedError ? failureOf(error, request) : error
+  }
+}
+
+function failureOf(
+  { cause: ended }: WorkflowFailedError,
+  { activity, queue }: Pick<ElsewhereRequest, 'activity' | 'queue'>,
+): Error {
+  const cause = ended instanceof ActivityFailure ? ended.cause : ended
+  if (cause instanceof TimeoutFailure && cause.timeoutType === 'SCHEDULE_TO_START')
+    return new ActionError(`No worker serves the task queue ${queue}, so ${activity} did not run.`, { cause })
+  if (cause instanceof ApplicationFailure)
+    return new ActionError(`${activity} failed: ${cause.message}`, { cause })
+  return new UnknownOutcomeError(
+    `${activity} on the task queue ${queue} did not report an end. Check what it did, then retry.`,
+    { cause },
+  )
+}

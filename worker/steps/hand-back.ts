@@ -1,0 +1,34 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Context, type Info } from '@temporalio/activity'
+import { ApplicationFailure } from '@temporalio/common'
+import { recordOf } from '../../dsl/util/json.ts'
+
+/**
+ * Keeps the step of this activity without doing anything, and then gives it back to Temporal for the next worker.
+ * Throws a failure that Temporal retries, or the reason of a cancel.
+ */
+export async function handBack(afterMs: number, ending: AbortSignal): Promise<never> {
+  const context = Context.current()
+  const text = 'The worker is stopping, and takes no further member down. Another one continues.'
+  const details = { text, handedBack: handedBack(context.info) + 1 }
+  const over = AbortSignal.any([ending, context.cancellationSignal])
+  const endMs = performance.now() + afterMs
+  do {
+    context.heartbeat(details)
+    await sleep(1000, undefined, { signal: over }).catch(() => undefined)
+  } while (!over.aborted && performance.now() < endMs)
+  if (!ending.aborted) context.cancellationSignal.throwIfAborted()
+  throw ApplicationFailure.create({ message: text, type: 'WorkerShutdown', nextRetryDelay: 200 })
+}
+
+/**
+ * Returns the number of an attempt without those that were handed back, which cannot have changed anything. Temporal
+ * gives each attempt the last heartbeat of those before it:
+ * https://docs.temporal.io/encyclopedia/detecting-activity-failures#activity-heartbeat.
+ */
+export const attemptNumber = (info: Info): number => info.attempt - handedBack(info)
+
+function handedBack({ heartbeatDetails }: Info): number {
+  const { handedBack: count } = recordOf(heartbeatDetails)
+  return typeof count === 'number' ? count : 0
+}
