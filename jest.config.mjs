@@ -22,6 +22,7 @@ const product = [
   'client',
   'chatops',
   'cli',
+  'scripts',
 ]
 
 export default {

@@ -2,7 +2,7 @@ import type { TemporalConnection } from '../client/connection.ts'
 import type { Invocation } from './command.ts'
 import { connectTo } from './connect-to.ts'
 import { joinedUp } from './home.ts'
-import type { LocalAsked, LocalStack } from './stack-local.ts'
+import type { LocalAsked, LocalStack } from './stack/local.ts'
 
 /**
  * Connects to Temporal for one command. Uses the settings, else the server of a running `quorate up`. With `--local` it
@@ -15,7 +15,7 @@ export async function withConnection<Answer>(
 ): Promise<Answer> {
   const { environment } = invocation
   if ('local' in invocation) {
-    const { withLocalStack } = await import('./stack-local.ts')
+    const { withLocalStack } = await import('./stack/local.ts')
     return withLocalStack(
       { ...asked, environment, terminal: invocation.terminal, local: invocation.local },
       use,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
-import { localEnvironment, localPlace, noteOpen, placeOfRun, preparePlace } from './local-place.ts'
+import { localEnvironment, localPlace, noteOpen, placeOfRun, preparePlace } from './stack/local-place.ts'
 
 // test/campaign/local.test.ts starts the servers.
 

@@ -69,6 +69,7 @@ const SOURCES = [
   'worker',
   'client',
   'chatops',
+  'scripts',
   'cli',
   'lab',
   'bench',
@@ -131,7 +132,7 @@ async function build(root, say) {
       advice,
     },
   )
-  for (const next of ['dist/worker/bundle.js', 'cli/bundle.mjs', 'cli/prune.mjs'])
+  for (const next of ['dist/worker/bundle.js', 'scripts/bundle.mjs', 'scripts/prune.mjs'])
     if (existsSync(join(root, next))) await run(process.execPath, [next], { root, failure, advice })
   writeFileSync(join(root, 'dist', STAMP), '')
   utimesSync(join(root, 'dist', STAMP), startedAt, startedAt)

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { prune } from '../cli/prune.mjs'
+import { prune } from '../scripts/prune.mjs'
 import { packageRoot } from '../lab/layout.ts'
 import { campaignTest } from './support/breadth.ts'
 

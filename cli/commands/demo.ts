@@ -6,7 +6,7 @@ import { type DemoFigures, findings, reportJson, reportText } from '../demo/repo
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { homeDirectory, readUp } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { Stack } from '../stack.ts'
+import type { Stack } from '../stack/stack.ts'
 import { etcdFlag, etcdMinor, keepUp, takeDirectory } from './up.ts'
 
 export const demo: Command = {
@@ -32,7 +32,7 @@ as a mount point. With --hosts, the mount points are real and a firewall drops t
     const interrupt = onInterrupt()
     try {
       const directory = takeDirectory(homeDirectory(environment), 'demo')
-      const { startStack } = await import('../stack.ts')
+      const { startStack } = await import('../stack/stack.ts')
       const stack = await startStack({
         directory,
         etcd: minor,
@@ -95,7 +95,7 @@ async function measure({ invocation, stack, startedMs, signal }: Demo): Promise<
   const { environment, flags, terminal } = invocation
   const { openConnection } = await import('../../client/connection.ts')
   const { play } = await import('../demo/play.ts')
-  const { onlyServer } = await import('../worker-process.ts')
+  const { onlyServer } = await import('../stack/worker-process.ts')
   const connection = await openConnection({ environment: onlyServer({}, stack.temporal.address) })
   try {
     const by = whoAsks(environment)

@@ -1,7 +1,14 @@
 import { resolve } from 'node:path'
 import { type Command, type Invocation, type Local, type LocalPlace, UsageError } from '../command.ts'
 import { homeDirectory, readUp } from '../home.ts'
-import { flagsFor, localEnvironment, localPlace, localPlaces, notedOpen, placeOfRun } from '../local-place.ts'
+import {
+  flagsFor,
+  localEnvironment,
+  localPlace,
+  localPlaces,
+  notedOpen,
+  placeOfRun,
+} from '../stack/local-place.ts'
 import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
 

@@ -85,7 +85,7 @@ async function start(
   request: StartRequest,
   { local }: Invocation,
 ): Promise<string> {
-  if (local) return (await import('../local-runs.ts')).startNoted(connection, local, request)
+  if (local) return (await import('../stack/local-runs.ts')).startNoted(connection, local, request)
   return (await import('../../client/start-run.ts')).startRun(connection, request)
 }
 

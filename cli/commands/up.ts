@@ -15,12 +15,12 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
-import { localEnvironment, localPlace } from '../local-place.ts'
+import { localEnvironment, localPlace } from '../stack/local-place.ts'
 import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
-import type { Stack } from '../stack.ts'
-import type { StackChat } from '../stack-chat.ts'
+import type { Stack } from '../stack/stack.ts'
+import type { StackChat } from '../stack/chat.ts'
 import { catalogueId, runPage } from '../../dsl/pages/run-page.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 
@@ -77,8 +77,8 @@ are the servers of \`quorate run --local\`.`,
     const interrupt = onInterrupt()
     const directory = takeDirectory(home, 'up')
     try {
-      const { startStack } = await import('../stack.ts')
-      const chatting = flags.on('chat') ? await import('../stack-chat.ts') : undefined
+      const { startStack } = await import('../stack/stack.ts')
+      const chatting = flags.on('chat') ? await import('../stack/chat.ts') : undefined
       const chatSettings = chatting?.prepareChat(join(directory, 'chat'))
       const stack = await startStack({
         directory,
@@ -140,7 +140,7 @@ async function settingsOf(
   { temporal, lab, recordUrl }: Stack,
   environment: NodeJS.ProcessEnv,
 ): Promise<NodeJS.ProcessEnv> {
-  const { onlyServer } = await import('../worker-process.ts')
+  const { onlyServer } = await import('../stack/worker-process.ts')
   return {
     ...onlyServer(environment, temporal.address),
     QUORATE_INVENTORY: lab.inventory,
@@ -209,7 +209,7 @@ export interface Keeping {
 /** Prints the addresses of a stack, writes them for other commands, and waits for Ctrl-C. */
 export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
   const { loadInventory } = await import('../../worker/inventory/inventory.ts')
-  const { announcement } = await import('../stack-servers.ts')
+  const { announcement } = await import('../stack/servers.ts')
   const inventory = await loadInventory(stack.lab.inventory)
   const up: Up = {
     ...announcement(command, stack, stack.lab.inventory, invocation.environment),

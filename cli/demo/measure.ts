@@ -1,5 +1,5 @@
 import { createEtcdClient, type EtcdClient, type KeySpaceHash } from '../../lab/etcd-client.ts'
-import type { StackLab } from '../stack-lab.ts'
+import type { StackLab } from '../stack/lab.ts'
 import type { DemoClusterState } from './cluster-state.ts'
 
 export function endpointOf(lab: StackLab, host: string): string {

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { readReport } from '../../audit/report/build.ts'
 import { readUp } from '../../cli/home.ts'
-import { localPlace } from '../../cli/local-place.ts'
+import { localPlace } from '../../cli/stack/local-place.ts'
 import { openConnection, type TemporalConnection } from '../../client/connection.ts'
 import { boundTo, cancelRun, decide } from '../../client/decide.ts'
 import { planRun } from '../../client/plan-run.ts'

@@ -44,7 +44,7 @@ async function runShell(
   const { createBinaryFinder } = await import('../../../lab/programs/binaries.ts')
   const { startTemporal } = await import('../../../lab/temporal.ts')
   const { attributeNames } = await import('../../../worker/monitoring/search-attributes.ts')
-  const { onlyServer, startWorkerProcess } = await import('../../worker-process.ts')
+  const { onlyServer, startWorkerProcess } = await import('../../stack/worker-process.ts')
   const home = join(directory, 'home')
   rmSync(home, { recursive: true, force: true })
   mkdirSync(home)

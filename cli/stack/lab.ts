@@ -1,5 +1,5 @@
-import { createProcessLab } from '../lab/process.ts'
-import type { EtcdBinaries } from '../lab/programs/binaries.ts'
+import { createProcessLab } from '../../lab/process.ts'
+import type { EtcdBinaries } from '../../lab/programs/binaries.ts'
 
 /**
  * - `plain`: the process lab.
@@ -38,8 +38,8 @@ export async function createStackLab({ kind, directory, programs, singles, say }
     const lab = await createProcessLab({ directory, programs, singles, bastion: kind === 'bastion' })
     return { ...lab, etcdRuns: async (host) => (await lab.run(host, 'etcd-status')).code !== NOT_RUNNING }
   }
-  const { startHostsLab } = await import('../lab/hosts/lab.ts')
-  const { sealHosts } = await import('../lab/hosts/seal.ts')
+  const { startHostsLab } = await import('../../lab/hosts/lab.ts')
+  const { sealHosts } = await import('../../lab/hosts/seal.ts')
   const open = await startHostsLab({
     directory,
     version: programs.version,

@@ -1,10 +1,10 @@
 import { createHash, randomUUID } from 'node:crypto'
-import type { TemporalConnection } from '../client/connection.ts'
-import { runIdOf } from '../client/run-id.ts'
-import { listRuns, type RunSummary, summarizeRun } from '../client/run.ts'
-import { type StartRequest, startRun } from '../client/start-run.ts'
-import { canonicalText } from '../dsl/util/canonical.ts'
-import type { LocalPlace } from './command.ts'
+import type { TemporalConnection } from '../../client/connection.ts'
+import { runIdOf } from '../../client/run-id.ts'
+import { listRuns, type RunSummary, summarizeRun } from '../../client/run.ts'
+import { type StartRequest, startRun } from '../../client/start-run.ts'
+import { canonicalText } from '../../dsl/util/canonical.ts'
+import type { LocalPlace } from '../command.ts'
 import { noteEnded, notedOpen, noteOpen } from './local-place.ts'
 
 export type RunAsked = Pick<StartRequest, 'runbook' | 'inputs' | 'override'>

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { allocatePorts, type PortLease } from '../lab/ports.ts'
-import { openConnection } from '../client/connection.ts'
+import { allocatePorts, type PortLease } from '../../lab/ports.ts'
+import { openConnection } from '../../client/connection.ts'
 import { onlyServer } from './worker-process.ts'
 
 const keptSeconds = 30 * 24 * 3600

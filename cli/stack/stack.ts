@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import { createBinaryFinder, type EtcdMinor } from '../lab/programs/binaries.ts'
-import { allOrFirstError } from '../lab/lab-host.ts'
-import { createStackLab, type LabKind, type StackLab } from './stack-lab.ts'
-import { interruptible } from './interrupt.ts'
-import { type Servers, startServers } from './stack-servers.ts'
+import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
+import { allOrFirstError } from '../../lab/lab-host.ts'
+import { createStackLab, type LabKind, type StackLab } from './lab.ts'
+import { interruptible } from '../interrupt.ts'
+import { type Servers, startServers } from './servers.ts'
 
 export interface StackOptions {
   /** Contains all files of the stack. Two stacks cannot share it. */

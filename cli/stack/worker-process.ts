@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { openConnection, requireWorker } from '../client/connection.ts'
-import { endWithParent } from '../lab/end-with-parent.ts'
-import { logTail } from '../lab/lab-host.ts'
-import { packageRoot } from '../lab/layout.ts'
-import { endMarked, type ProcessMark, markEnvironment } from '../lab/marker.ts'
+import { openConnection, requireWorker } from '../../client/connection.ts'
+import { endWithParent } from '../../lab/end-with-parent.ts'
+import { logTail } from '../../lab/lab-host.ts'
+import { packageRoot } from '../../lab/layout.ts'
+import { endMarked, type ProcessMark, markEnvironment } from '../../lab/marker.ts'
 
 export interface WorkerOptions {
   /** Contains its log, its PID (`worker.pid`) and its record. */

@@ -1,14 +1,14 @@
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { openChatStore } from '../chatops/core/store.ts'
-import { matrixPlatform } from '../chatops/matrix/platform.ts'
-import { openSigningKey } from '../client/signing.ts'
-import { messageOf } from '../dsl/util/text.ts'
-import { findSynapse } from '../lab/programs/synapse-program.ts'
-import { startSynapse } from '../lab/synapse.ts'
-import { chatStoreFile } from './commands/chatops/people.ts'
-import { serveChat } from './commands/chatops/serve.ts'
-import type { UpChat } from './home.ts'
+import { openChatStore } from '../../chatops/core/store.ts'
+import { matrixPlatform } from '../../chatops/matrix/platform.ts'
+import { openSigningKey } from '../../client/signing.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { findSynapse } from '../../lab/programs/synapse-program.ts'
+import { startSynapse } from '../../lab/synapse.ts'
+import { chatStoreFile } from '../commands/chatops/people.ts'
+import { serveChat } from '../commands/chatops/serve.ts'
+import type { UpChat } from '../home.ts'
 
 const people = ['ada', 'grace'] as const
 

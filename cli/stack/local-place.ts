@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { argvText } from '../dsl/util/argv-text.ts'
-import { type LocalPlace, UsageError } from './command.ts'
-import { homeDirectory } from './home.ts'
-import { shortId } from './view/short-id.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
+import { type LocalPlace, UsageError } from '../command.ts'
+import { homeDirectory } from '../home.ts'
+import { shortId } from '../view/short-id.ts'
 
 /**
  * The files of `--local`. Each inventory has a directory of its own below `local/` in the home, so that a run never goes
