@@ -15,6 +15,7 @@ const esmOnly = [
 const product = [
   'dsl',
   'workflows',
+  'views',
   'runbook-tests',
   'activities',
   'audit',

@@ -165,7 +165,7 @@ test('every runbook in it is valid, and the README has one', () => {
 })
 
 test('every promise names tests that exist', () => {
-  const files = ['activities', 'audit', 'chatops', 'cli', 'dsl', 'test', 'worker', 'workflows']
+  const files = ['activities', 'audit', 'chatops', 'cli', 'dsl', 'test', 'views', 'worker', 'workflows']
     .flatMap((top) =>
       readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((path) => join(top, path)),
     )

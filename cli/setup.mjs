@@ -63,6 +63,7 @@ const STAMP = '.quorate-stamp'
 const SOURCES = [
   'dsl',
   'workflows',
+  'views',
   'runbook-tests',
   'activities',
   'audit',

@@ -1,4 +1,4 @@
-import { runPage, startPage, type UiPaths } from '../dsl/pages/run-page.ts'
+import { runPage, startPage, type UiPaths } from '../views/pages/run-page.ts'
 
 /** Links to pages of the Temporal UI (2.54). */
 export interface UiLinks {

@@ -12,8 +12,8 @@ const { catalogue } = await import('../dist/activities/catalogue.js')
 const { eventsPage } = await import('../dist/audit/record/events-page.js')
 const { codesMarkdown } = await import('../dist/dsl/yaml/codes.js')
 const { printProblems } = await import('../dist/dsl/yaml/print.js')
-const { functionsPage } = await import('../dist/dsl/pages/functions-page.js')
-const { referencePages } = await import('../dist/dsl/pages/reference.js')
+const { functionsPage } = await import('../dist/views/pages/functions-page.js')
+const { referencePages } = await import('../dist/views/pages/reference.js')
 const { findRunbooks, ownRunbooks } = await import('../dist/worker/runbooks/runbooks.js')
 const {
   actionJsonSchema,
@@ -22,7 +22,7 @@ const {
   kindJsonSchema,
   policyJsonSchema,
   runbookJsonSchema,
-} = await import('../dist/dsl/pages/json-schema.js')
+} = await import('../dist/dsl/schemas/json-schema.js')
 const { testJsonSchema } = await import('../dist/runbook-tests/test-json-schema.js')
 
 const runbooks = await findRunbooks([ownRunbooks()], catalogue)

@@ -88,6 +88,7 @@ describe('the compiler, with the settings for the sandbox of Temporal,', () => {
     copy = mkdtempSync(join(tmpdir(), 'quorate-sandbox-'))
     for (const entry of [
       'dsl',
+      'views',
       'workflows',
       'activities',
       'package.json',

@@ -22,7 +22,9 @@ const garbledIn = (source: string): readonly string[] =>
 test('the redactor leaves every sentence of the code and the runbooks as it is', () => {
   const runbooks = readdirSync(join(root, 'runbooks')).filter((name) => /^[^.]+\.yaml$/.test(name))
   const files = [
-    ...['activities', 'workflows', 'worker', 'dsl'].flatMap((folder) => sourceFiles(join(root, folder))),
+    ...['activities', 'workflows', 'worker', 'dsl', 'views'].flatMap((folder) =>
+      sourceFiles(join(root, folder)),
+    ),
     ...runbooks.map((name) => join(root, 'runbooks', name)),
   ]
   const garbled = files.flatMap((file) =>

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client'
-import { withoutHelpers } from '../../dsl/pages/run-page.ts'
+import { withoutHelpers } from '../../views/pages/run-page.ts'
 import { messageOf } from '../record/failure.ts'
 import type { Store } from '../record/store.ts'
 import { collectRun, type Redactor } from './collect-run.ts'

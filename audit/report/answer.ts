@@ -1,6 +1,6 @@
 import { assuranceOf } from '../../dsl/policy/person.ts'
-import type { Availability } from '../../dsl/inventory/availability.ts'
-import { lossWording, type Recovery, wordingText } from '../../dsl/inventory/recovery.ts'
+import type { Availability } from '../../views/availability.ts'
+import { lossWording, type Recovery, wordingText } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, RunAdmitted, RunBegan, RunEnded } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'

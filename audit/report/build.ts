@@ -1,5 +1,5 @@
-import { availabilityIn } from '../../dsl/inventory/availability.ts'
-import type { Recovery } from '../../dsl/inventory/recovery.ts'
+import { availabilityIn } from '../../views/availability.ts'
+import type { Recovery } from '../../views/recovery.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
 import { answerOf, type RunFacts } from './answer.ts'

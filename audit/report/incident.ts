@@ -1,4 +1,4 @@
-import { diagnosisOf } from '../../dsl/alerts/diagnosis.ts'
+import { diagnosisOf } from '../../views/diagnosis.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { momentOf } from './attempts.ts'

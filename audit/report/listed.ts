@@ -1,4 +1,4 @@
-import type { Recovery } from '../../dsl/inventory/recovery.ts'
+import type { Recovery } from '../../views/recovery.ts'
 import type { Archive } from '../record/archive.ts'
 import type { RunRow } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'

@@ -1,5 +1,5 @@
-import type { Availability, RequestStats } from '../../dsl/inventory/availability.ts'
-import { type Recovery, type RecoverySource, takesWrites } from '../../dsl/inventory/recovery.ts'
+import type { Availability, RequestStats } from '../../views/availability.ts'
+import { type Recovery, type RecoverySource, takesWrites } from '../../views/recovery.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { momentOf } from './attempts.ts'

@@ -1,7 +1,7 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
-import { availabilityLines } from '../../dsl/inventory/availability.ts'
-import { lossWording, recoveryFacts, type Wording, wordingText } from '../../dsl/inventory/recovery.ts'
+import { availabilityLines } from '../../views/availability.ts'
+import { lossWording, recoveryFacts, type Wording, wordingText } from '../../views/recovery.ts'
 import { nowText } from './cluster.ts'
 import {
   aside,

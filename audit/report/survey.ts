@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { RecoverySource } from '../../dsl/inventory/recovery.ts'
+import type { RecoverySource } from '../../views/recovery.ts'
 import type { MemberState } from './model.ts'
 
 const text = z.string().catch('')

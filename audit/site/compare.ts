@@ -1,5 +1,5 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
+import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { readReport } from '../report/build.ts'
 import { table } from '../report/document.ts'
 import { textHtml } from '../report/html.ts'

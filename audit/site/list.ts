@@ -1,5 +1,5 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { recoveryInShort } from '../../dsl/inventory/recovery.ts'
+import { recoveryInShort } from '../../views/recovery.ts'
 import { table } from '../report/document.ts'
 import { type Content, html, type Markup } from '../report/markup.ts'
 import { counted, lasted, moment } from '../report/times.ts'

@@ -1,4 +1,4 @@
-import { runPage as temporalPage, type UiNamespace } from '../../dsl/pages/run-page.ts'
+import { runPage as temporalPage, type UiNamespace } from '../../views/pages/run-page.ts'
 import { bundleStream } from '../verify/bundle.ts'
 import { describe } from '../report/event-line.ts'
 import type { AuditEvent } from '../record/event.ts'

@@ -1,5 +1,5 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import type { UiNamespace } from '../../dsl/pages/run-page.ts'
+import type { UiNamespace } from '../../views/pages/run-page.ts'
 import { messageOf } from '../record/failure.ts'
 import type { Archive } from '../record/archive.ts'
 import { type RunRow, type Store, StoreError } from '../record/store.ts'

@@ -1,4 +1,4 @@
-import { planCommand, planSummary } from '../../dsl/pages/plan-summary.ts'
+import { planCommand, planSummary } from '../../views/pages/plan-summary.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { type Choice, item, linesOf, type Message, text, title } from './message.ts'

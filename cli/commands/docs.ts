@@ -21,7 +21,7 @@ the given directories. The command overwrites only its own pages.`,
   positionals: { min: 0, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
     const { catalogue } = await import('../../activities/catalogue.ts')
-    const { referencePages } = await import('../../dsl/pages/reference.ts')
+    const { referencePages } = await import('../../views/pages/reference.ts')
     for (const directory of positionals)
       if (!existsSync(directory)) throw new UsageError(`There is no directory ${directory}.`)
     const found = await loadLocalRunbooks(environment, positionals)

@@ -8,18 +8,18 @@ type SchemaOf = (catalogue: Catalogue, environment: NodeJS.ProcessEnv) => Promis
 
 const schemas: Readonly<Record<string, SchemaOf>> = {
   runbook: async (catalogue, environment) => {
-    const { runbookJsonSchema } = await import('../../dsl/pages/json-schema.ts')
+    const { runbookJsonSchema } = await import('../../dsl/schemas/json-schema.ts')
     const found = await loadLocalRunbooks(environment)
     const programs = found.flatMap(({ compiled }) => (compiled.ok ? [compiled.value] : []))
     return runbookJsonSchema(catalogue, programs)
   },
   test: async (catalogue) =>
     (await import('../../runbook-tests/test-json-schema.ts')).testJsonSchema(catalogue),
-  action: async () => (await import('../../dsl/pages/json-schema.ts')).actionJsonSchema(),
-  kind: async () => (await import('../../dsl/pages/json-schema.ts')).kindJsonSchema(),
-  inventory: async () => (await import('../../dsl/pages/json-schema.ts')).inventoryJsonSchema(),
-  policy: async () => (await import('../../dsl/pages/json-schema.ts')).policyJsonSchema(),
-  alerts: async () => (await import('../../dsl/pages/json-schema.ts')).alertRulesJsonSchema(),
+  action: async () => (await import('../../dsl/schemas/json-schema.ts')).actionJsonSchema(),
+  kind: async () => (await import('../../dsl/schemas/json-schema.ts')).kindJsonSchema(),
+  inventory: async () => (await import('../../dsl/schemas/json-schema.ts')).inventoryJsonSchema(),
+  policy: async () => (await import('../../dsl/schemas/json-schema.ts')).policyJsonSchema(),
+  alerts: async () => (await import('../../dsl/schemas/json-schema.ts')).alertRulesJsonSchema(),
 }
 const names = Object.keys(schemas)
 

@@ -21,7 +21,7 @@ import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
 import type { Stack } from '../stack/stack.ts'
 import type { StackChat } from '../stack/chat.ts'
-import { catalogueId, runPage } from '../../dsl/pages/run-page.ts'
+import { catalogueId, runPage } from '../../views/pages/run-page.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 
 export const etcdFlag: FlagSpec = {

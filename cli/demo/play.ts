@@ -1,6 +1,6 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { RunSnapshot } from '../../client/run.ts'
-import { runPage } from '../../dsl/pages/run-page.ts'
+import { runPage } from '../../views/pages/run-page.ts'
 import { measureDowntime } from '../../lab/downtime.ts'
 import { fill, startWriter } from '../../lab/writer.ts'
 import { follow } from '../view/follow.ts'

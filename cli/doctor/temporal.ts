@@ -1,7 +1,7 @@
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client'
 import { packageVersion } from '../../activities/common/package-root.ts'
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
-import { catalogueId } from '../../dsl/pages/run-page.ts'
+import { catalogueId } from '../../views/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { versionOfWorker } from '../../dsl/util/worker-identity.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
-import type { Availability } from '../../dsl/inventory/availability.ts'
+import type { Availability } from '../../views/availability.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { availabilityView, memberLines, type MemberOptions } from './view-members.ts'
 import { progressBar } from './view-progress.ts'

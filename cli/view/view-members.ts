@@ -1,5 +1,5 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { availabilityLines } from '../../dsl/inventory/availability.ts'
+import { availabilityLines } from '../../views/availability.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { type MemberStatus, standingInOneLine, standingText } from '../../dsl/inventory/member-status.ts'
 import { fitted, hanging, plainLine, type Style, styled } from './terminal.ts'

@@ -1,7 +1,7 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { stateWords } from '../../client/phase-words.ts'
 import type { RunSnapshot } from '../../client/run.ts'
-import { besideRecovery, recoveryFacts, wordingText } from '../../dsl/inventory/recovery.ts'
+import { besideRecovery, recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { RunbookText } from './compiler.ts'
-import { diagramOf } from '../pages/page-diagram.ts'
+import { diagramOf } from '../../views/pages/page-diagram.ts'
 import type { Problem } from '../yaml/problem.ts'
 import type { Program } from '../program/program.ts'
 import { compile, compileValid } from '../../test/support/samples/runbook.ts'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { describeRun } from '../../client/run.ts'
-import type { Availability } from '../../dsl/inventory/availability.ts'
+import type { Availability } from '../../views/availability.ts'
 import { eventually, until } from '../support/until.ts'
 import {
   manyWrites,

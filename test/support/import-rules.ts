@@ -13,14 +13,15 @@ export interface ImportRule {
 
 export const rules: Readonly<Record<string, ImportRule>> = {
   dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js', 're2js'] },
+  views: { directories: ['dsl'], packages: ['zod'] },
   workflows: {
-    directories: ['dsl'],
+    directories: ['dsl', 'views'],
     packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves', 'fflate'],
   },
   // It runs runbooks without a cluster.
-  'runbook-tests': { directories: ['dsl', 'workflows'], packages: ['diff', 'zod'] },
+  'runbook-tests': { directories: ['dsl', 'views', 'workflows'], packages: ['diff', 'zod'] },
   activities: {
-    directories: ['dsl'],
+    directories: ['dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/plan.ts',
@@ -30,7 +31,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   },
   // The record knows runs only by their events and histories.
   audit: {
-    directories: ['dsl', 'client'],
+    directories: ['dsl', 'views', 'client'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -38,9 +39,9 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/plan.ts',
     ],
   },
-  worker: { directories: ['activities', 'audit', 'dsl', 'workflows'] },
+  worker: { directories: ['activities', 'audit', 'dsl', 'views', 'workflows'] },
   client: {
-    directories: ['dsl'],
+    directories: ['dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -50,7 +51,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   },
   // The gateway reaches runs through the client, as the command line does.
   chatops: {
-    directories: ['client', 'dsl'],
+    directories: ['client', 'dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -60,7 +61,17 @@ export const rules: Readonly<Record<string, ImportRule>> = {
     ],
   },
   cli: {
-    directories: ['client', 'chatops', 'dsl', 'lab', 'worker', 'activities', 'audit', 'runbook-tests'],
+    directories: [
+      'client',
+      'chatops',
+      'dsl',
+      'views',
+      'lab',
+      'worker',
+      'activities',
+      'audit',
+      'runbook-tests',
+    ],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -84,7 +95,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'policy',
     'alerts',
     'compile',
-    'pages',
+    'schemas',
   ],
   workflows: [
     'contract',

@@ -18,7 +18,18 @@ const filesIn = (top) =>
 const sourcesIn = (...tops) => tops.flatMap(filesIn).filter((path) => /(?<!\.test)\.(ts|mjs)$/.test(path))
 const matches = (paths, pattern) =>
   paths.flatMap((path) => [...textOf(path).matchAll(pattern)].map((found) => found.slice(1).join('')))
-const product = ['activities', 'audit', 'chatops', 'cli', 'client', 'dsl', 'lab', 'worker', 'workflows']
+const product = [
+  'activities',
+  'audit',
+  'chatops',
+  'cli',
+  'client',
+  'dsl',
+  'lab',
+  'views',
+  'worker',
+  'workflows',
+]
 
 /** Imports the value that a source file below `top` exports under a name. */
 async function exported(top, name) {

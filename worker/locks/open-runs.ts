@@ -1,6 +1,6 @@
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client'
 import { defineSearchAttributeKey, SearchAttributeType } from '@temporalio/common'
-import { withoutHelpers } from '../../dsl/pages/run-page.ts'
+import { withoutHelpers } from '../../views/pages/run-page.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { answerWithin } from '../monitoring/answer-within.ts'
 

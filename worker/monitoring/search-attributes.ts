@@ -1,5 +1,5 @@
 import type { NativeConnection } from '@temporalio/worker'
-import { cloudUi } from '../../dsl/pages/run-page.ts'
+import { cloudUi } from '../../views/pages/run-page.ts'
 import type { TemporalSettings } from '../settings/configuration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 

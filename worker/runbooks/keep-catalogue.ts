@@ -3,7 +3,7 @@ import { setImmediate as pause, setTimeout as sleep } from 'node:timers/promises
 import { type Client, WorkflowNotFoundError } from '@temporalio/client'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { catalogueId, type UiPaths } from '../../dsl/pages/run-page.ts'
+import { catalogueId, type UiPaths } from '../../views/pages/run-page.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { messageOf } from '../../dsl/util/text.ts'

@@ -4,7 +4,7 @@ import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { z } from 'zod'
 import { bareAddress, endpointOf, pageUrl } from '../../dsl/util/address.ts'
 import { durationHint, parseDuration } from '../../dsl/util/duration.ts'
-import { cloudUi } from '../../dsl/pages/run-page.ts'
+import { cloudUi } from '../../views/pages/run-page.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** The settings of a worker. Paths are absolute. */

@@ -1,5 +1,5 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { startPage, type UiPaths, runsPage } from '../../dsl/pages/run-page.ts'
+import { startPage, type UiPaths, runsPage } from '../../views/pages/run-page.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'

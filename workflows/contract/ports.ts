@@ -1,4 +1,4 @@
-import type { Availability } from '../../dsl/inventory/availability.ts'
+import type { Availability } from '../../views/availability.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
 import type { Requirement } from '../../dsl/policy/rules.ts'

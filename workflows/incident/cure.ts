@@ -1,6 +1,6 @@
 import { ActivityFailure, ApplicationFailure, ChildWorkflowFailure } from '@temporalio/common'
 import { executeChild, ParentClosePolicy, proxyActivities, startChild } from '@temporalio/workflow'
-import type { Cure } from '../../dsl/alerts/diagnosis.ts'
+import type { Cure } from '../../views/diagnosis.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'

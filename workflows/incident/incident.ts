@@ -14,7 +14,7 @@ import {
   findingOf,
   type IncidentOutcome,
   isSameCure,
-} from '../../dsl/alerts/diagnosis.ts'
+} from '../../views/diagnosis.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'

@@ -1,5 +1,5 @@
 import { type Alert, alertNames } from '../../dsl/alerts/alert.ts'
-import { planCommand, planSummary } from '../../dsl/pages/plan-summary.ts'
+import { planCommand, planSummary } from '../../views/pages/plan-summary.ts'
 import { isoTime, shortened } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval } from '../contract/plan.ts'
 import type { Approval } from '../contract/ports.ts'

@@ -1,5 +1,5 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
-import { titleOf } from '../../dsl/pages/page-text.ts'
+import { titleOf } from '../../views/pages/page-text.ts'
 import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'

@@ -1,7 +1,7 @@
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { withScriptLines } from '../../dsl/util/script-lines.ts'
-import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
+import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/plan.ts'

@@ -5,7 +5,7 @@ import {
   defaultPayloadConverter,
 } from '@temporalio/common'
 import { condition, ContinueAsNew, patched, scheduleActivity } from '@temporalio/workflow'
-import { recoveryLines } from '../../dsl/inventory/recovery.ts'
+import { recoveryLines } from '../../views/recovery.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'

@@ -1,4 +1,4 @@
-import type { RequestStats, Availability } from '../../dsl/inventory/availability.ts'
+import type { RequestStats, Availability } from '../../views/availability.ts'
 import type { StepView } from '../contract/ports.ts'
 
 /** Adds to the longest gaps in the availability the step that was running when they began. */

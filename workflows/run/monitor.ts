@@ -1,6 +1,6 @@
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
 import { ActivityCancellationType, CancellationScope, scheduleActivity } from '@temporalio/workflow'
-import { type Availability, availabilityIn } from '../../dsl/inventory/availability.ts'
+import { type Availability, availabilityIn } from '../../views/availability.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import type { MonitorRequest, RunIdentity } from '../contract/ports.ts'
 import { memoOf } from './run-memo.ts'

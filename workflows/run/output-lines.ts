@@ -1,4 +1,4 @@
-import { startPage, type UiPaths } from '../../dsl/pages/run-page.ts'
+import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'

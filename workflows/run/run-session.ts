@@ -11,9 +11,9 @@ import {
   upsertSearchAttributes,
   type WorkflowInfo,
 } from '@temporalio/workflow'
-import { type Availability, availabilityLines } from '../../dsl/inventory/availability.ts'
+import { type Availability, availabilityLines } from '../../views/availability.ts'
 import type { MemberStatus, ClusterStatus } from '../../dsl/inventory/member-status.ts'
-import { type Recovery, recoveryLines } from '../../dsl/inventory/recovery.ts'
+import { type Recovery, recoveryLines } from '../../views/recovery.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 import { coveredBy } from '../decisions/requirements.ts'

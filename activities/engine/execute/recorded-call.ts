@@ -1,5 +1,5 @@
 import type { EventData } from '../../../audit/record/event.ts'
-import { takesWrites } from '../../../dsl/inventory/recovery.ts'
+import { takesWrites } from '../../../views/recovery.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'

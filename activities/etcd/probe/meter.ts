@@ -1,8 +1,4 @@
-import {
-  type RequestStats,
-  type Availability,
-  unavailableFromMs,
-} from '../../../dsl/inventory/availability.ts'
+import { type RequestStats, type Availability, unavailableFromMs } from '../../../views/availability.ts'
 
 export type RequestKind = 'writes' | 'reads'
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import type { Availability } from '../../../dsl/inventory/availability.ts'
+import type { Availability } from '../../../views/availability.ts'
 import { type Cluster, clientUrl } from '../../../dsl/inventory/inventory.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'

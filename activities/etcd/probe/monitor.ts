@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NewEvent } from '../../../audit/record/event.ts'
-import { type Availability, availabilityIn } from '../../../dsl/inventory/availability.ts'
+import { type Availability, availabilityIn } from '../../../views/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../../../dsl/inventory/member-status.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../../workflows/contract/ports.ts'

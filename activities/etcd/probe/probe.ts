@@ -1,6 +1,6 @@
 // The probe sends requests at fixed times, so that a slow member does not delay the others.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Availability } from '../../../dsl/inventory/availability.ts'
+import type { Availability } from '../../../views/availability.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'

@@ -1,6 +1,6 @@
-import { asText } from '../expression/expression.ts'
-import { mapValues, type Json } from '../util/json.ts'
-import type { Expression, PinnedAction, Program, Step, Template } from '../program/program.ts'
+import { asText } from '../../dsl/expression/expression.ts'
+import { mapValues, type Json } from '../../dsl/util/json.ts'
+import type { Expression, PinnedAction, Program, Step, Template } from '../../dsl/program/program.ts'
 
 /** Formats parts of a runbook for its page. */
 

@@ -1,5 +1,5 @@
-import type { ActionSpec, JsonSchema } from '../program/action-spec.ts'
-import { recordOf, type Json } from '../util/json.ts'
+import type { ActionSpec, JsonSchema } from '../../dsl/program/action-spec.ts'
+import { recordOf, type Json } from '../../dsl/util/json.ts'
 import { cell, code } from './page-text.ts'
 
 /** An action with an example of its inputs. */

@@ -1,5 +1,5 @@
-import { elapsed } from '../util/duration.ts'
-import { isRecord, recordOf } from '../util/json.ts'
+import { elapsed } from '../dsl/util/duration.ts'
+import { isRecord, recordOf } from '../dsl/util/json.ts'
 
 /** The availability of a cluster during a run. All times are in milliseconds; moments count from 1970. */
 export interface Availability {

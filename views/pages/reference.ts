@@ -1,5 +1,5 @@
 import { actionsPage, type PagedAction } from './action-page.ts'
-import type { Program } from '../program/program.ts'
+import type { Program } from '../../dsl/program/program.ts'
 import { type Origin, runbookPage, runbooksIndex } from './runbook-page.ts'
 
 export interface PagedRunbook extends Pick<Origin, 'file' | 'link'> {

@@ -1,9 +1,9 @@
-import { amountText } from '../util/duration.ts'
+import { amountText } from '../../dsl/util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
 import { cell, code, codeOf, proseOf, shownInside, titleOf } from './page-text.ts'
-import type { Effect, Program, Step } from '../program/program.ts'
-import type { InputSpec } from '../program/input-spec.ts'
+import type { Effect, Program, Step } from '../../dsl/program/program.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
 /** The source of a page. */
 export interface Origin {

@@ -1,7 +1,7 @@
-import { canonicalText } from '../util/canonical.ts'
-import { bytesText } from '../util/duration.ts'
-import { mapValues, recordOf } from '../util/json.ts'
-import { type Alert, alertNames, type AlertTarget, isOfEtcd } from './alert.ts'
+import { canonicalText } from '../dsl/util/canonical.ts'
+import { bytesText } from '../dsl/util/duration.ts'
+import { mapValues, recordOf } from '../dsl/util/json.ts'
+import { type Alert, alertNames, type AlertTarget, isOfEtcd } from '../dsl/alerts/alert.ts'
 
 /** The result of one examination of a cluster. */
 export interface Diagnosis {

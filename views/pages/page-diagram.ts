@@ -1,6 +1,6 @@
 import { plainOf, shownInside, titleOf } from './page-text.ts'
-import type { Program, Step } from '../program/program.ts'
-import { oneLine } from '../util/text.ts'
+import type { Program, Step } from '../../dsl/program/program.ts'
+import { oneLine } from '../../dsl/util/text.ts'
 
 /** A flow chart of a runbook for Mermaid, with a node for each step and boxes for groups and loops. */
 export function diagramOf({ steps, actions }: Program): string {

@@ -1,4 +1,4 @@
-import { answerRule } from '../program/answer.ts'
+import { answerRule } from '../../dsl/program/answer.ts'
 import type {
   AskStep,
   Effect,
@@ -8,8 +8,8 @@ import type {
   Step,
   Template,
   WaitStep,
-} from '../program/program.ts'
-import { durationText } from '../util/duration.ts'
+} from '../../dsl/program/program.ts'
+import { durationText } from '../../dsl/util/duration.ts'
 import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
 
 export interface ProgramWithSource {

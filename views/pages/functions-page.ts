@@ -1,6 +1,6 @@
-import { functionGroups } from '../expression/functions/all.ts'
-import { shownSignatures, type FunctionSpec } from '../expression/functions/function-spec.ts'
-import { charactersPerStep, grouped, limits } from '../expression/functions/work.ts'
+import { functionGroups } from '../../dsl/expression/functions/all.ts'
+import { shownSignatures, type FunctionSpec } from '../../dsl/expression/functions/function-spec.ts'
+import { charactersPerStep, grouped, limits } from '../../dsl/expression/functions/work.ts'
 
 /** The page docs/functions.md. */
 export function functionsPage(): string {

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { catalogue } from '../../activities/catalogue.ts'
-import { compileRunbook } from '../compile/compile.ts'
-import { printProblems } from '../yaml/print.ts'
-import { inputTypes } from '../program/input-spec.ts'
-import { stepKinds } from '../compile/runbook-schema.ts'
+import { compileRunbook } from '../../dsl/compile/compile.ts'
+import { printProblems } from '../../dsl/yaml/print.ts'
+import { inputTypes } from '../../dsl/program/input-spec.ts'
+import { stepKinds } from '../../dsl/compile/runbook-schema.ts'
 
 const page = readFileSync('docs/language.md', 'utf8')
 

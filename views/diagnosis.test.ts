@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import type { Alert } from './alert.ts'
+import type { Alert } from '../dsl/alerts/alert.ts'
 import { type AlertSituation, type Diagnosis, diagnosisOf, findingOf } from './diagnosis.ts'
 
 const alert = (name: string): Alert => ({

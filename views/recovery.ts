@@ -1,5 +1,5 @@
-import { elapsed } from '../util/duration.ts'
-import { recordOf } from '../util/json.ts'
+import { elapsed } from '../dsl/util/duration.ts'
+import { recordOf } from '../dsl/util/json.ts'
 
 /** The figures of a recovery, as the record shows them. Times are milliseconds since 1970 by the worker's clock. */
 export interface Recovery {

@@ -3,9 +3,9 @@ import {
   marginAfter,
   type MemberDifference,
   type ModelStanding,
-} from '../inventory/cluster-model.ts'
-import type { Effect, Json } from '../program/program.ts'
-import { elapsed } from '../util/duration.ts'
+} from '../../dsl/inventory/cluster-model.ts'
+import type { Effect, Json } from '../../dsl/program/program.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 
 /** The parts of a plan that its summary reads. */
 interface SummedPlan {
