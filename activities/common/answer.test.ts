@@ -7,6 +7,7 @@ test.each([
   [[yes, no('A.')], no('A.')],
   [[yes, unknown('B.')], unknown('B.')],
   [[unknown('B.'), no('A.'), no('A.')], no('B. A.')],
+  [[unknown('B.', 'b'), no('A.', 'a'), no('C.', 'c')], no('B. A. C.', 'a')],
 ])('allOf(%j) is %j', (answers, expected) => {
   expect(allOf(answers)).toEqual(expected)
 })

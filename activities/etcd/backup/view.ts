@@ -39,6 +39,8 @@ export interface DescribedBackups {
   readonly backups: BackupView[]
   readonly newest: BackupView
   readonly unknown: string[]
+  /** The hosts and buckets whose backups could not be listed or read. */
+  readonly unreadHosts: string[]
 }
 
 /**
@@ -77,6 +79,7 @@ export async function describeBackups(
     backups: views,
     newest: views.find((view) => view.state === 'sound' && isWanted(view.clusterId)) ?? noBackup,
     unknown: [...unknown, ...gone.values()],
+    unreadHosts: [...new Set([...found.silent, ...gone.keys()])],
   }
 }
 

@@ -61,6 +61,7 @@ async function failedStart(host: RemoteHost, layout: EtcdLayout): Promise<LastSt
     remedy: 'unknown',
     repeated: true,
     line,
+    at: '',
     text: `Its last start failed: "${line}".`,
   }
 }

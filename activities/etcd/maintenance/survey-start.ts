@@ -5,7 +5,7 @@ import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import { refuseSecondInstance } from '../service/never-on-both.ts'
+import { checkOnlyInstance } from '../service/never-on-both.ts'
 import { checkNextStart } from '../service/next-start.ts'
 import { findingText, type StartFinding } from '../service/start-finding.ts'
 import { logApart, logOf } from '../../host/files/names.ts'
@@ -70,11 +70,10 @@ async function staleData(
   cluster: string,
   host: string,
 ): Promise<readonly Obstacle[]> {
-  const allowed = await attempt(() => refuseSecondInstance(context, { cluster, host }))
-  const why = 'why' in allowed ? /its data is stale: .*?\)\./.exec(allowed.why)?.[0] : undefined
-  return why === undefined
-    ? []
-    : [breaking('stale-data', `etcd must not be started on ${host}, because ${why}`)]
+  const allowed = await attempt(() => checkOnlyInstance(context, { cluster, host }))
+  return 'value' in allowed && allowed.value.is === 'no' && allowed.value.code === 'stale-data'
+    ? [breaking('stale-data', `etcd must not be started on ${host}, because ${allowed.value.why}`)]
+    : []
 }
 
 async function obstacleOf(host: RemoteHost, finding: StartFinding): Promise<Obstacle> {

@@ -17,6 +17,7 @@ const certificate = z.strictObject({
 const lastStart = z.strictObject({
   cause: z.enum(exitCauseNames).describe('The cause; "noEnd" if the log shows no end'),
   line: text.describe('The line of the log that shows it; "" if there is none'),
+  at: text.describe('The time of that line in UTC; "" if the log does not tell'),
   remedy: z
     .enum(['start', 'room', 'repair', 'replace', 'unknown'])
     .describe('What helps: another start, free space, a repair of host or settings, or new data'),

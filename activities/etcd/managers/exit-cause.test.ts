@@ -126,3 +126,12 @@ Failed to start etcd.service - etcd.
   })
   expect(judgeLog(start('{"level":"info","msg":"closed"}')).line).toMatch(/Main process exited/)
 })
+
+test.each([
+  [crc, '2026-01-01T00:00:00.000Z'],
+  [signal, '2026-01-01T00:00:00.000Z'],
+  ['2026-01-01T01:00:00.123456+0100\tfatal\tx.go:1\tdiscovery failed', '2026-01-01T00:00:00.123Z'],
+  [plain('C', 'etcdmain: walpb: crc mismatch'), ''],
+  ['panic: cannot use none as id', ''],
+  [busy, ''],
+])('the time of the cause in %s is "%s"', (line, at) => expect(judged(running, line).at).toBe(at))

@@ -6,6 +6,8 @@ export interface LastStart {
   readonly cause: ExitCause
   /** The line of the log that shows the cause, without its time and stack. "" if there is none. */
   readonly line: string
+  /** The time of that line in UTC. "" if the log does not tell. */
+  readonly at: string
   readonly remedy: Remedy
   /** True if the start before it failed in the same way. */
   readonly repeated: boolean
@@ -23,7 +25,7 @@ export function judgeLog(log: string): LastStart {
   if (end) return described(end, before !== undefined && isSameFailure(end, endOf(before)))
   const last = before && endOf(before)
   // In a crash loop the latest start has often not yet come to the line at which the others failed.
-  if (last && earlier && isSameFailure(last, endOf(earlier)) && latest.length <= last.at)
+  if (last && earlier && isSameFailure(last, endOf(earlier)) && latest.length <= last.index)
     return described(last, true)
   return described(troubleIn(latest) ?? { cause: 'noEnd', line: '' }, false)
 }
@@ -31,7 +33,7 @@ export function judgeLog(log: string): LastStart {
 /** `why` is a sentence. */
 export function unknownExit(why: string): LastStart {
   const { text, remedy } = exitCauses.unknown
-  return { cause: 'unknown', line: '', remedy, repeated: false, text: `${text} ${why}` }
+  return { cause: 'unknown', line: '', at: '', remedy, repeated: false, text: `${text} ${why}` }
 }
 
 /** Returns true if etcd ended by itself or was killed. */
@@ -41,12 +43,14 @@ export const hasFailed = ({ cause }: Pick<LastStart, 'cause'>): boolean =>
 /** Returns the lines of the latest start. */
 export const latestLines = (log: string): readonly string[] => startsIn(log).at(-1) ?? []
 
+/** `line` is the whole line of the log. */
 type Found = Pick<LastStart, 'cause' | 'line'>
 
 function described({ cause, line: whole }: Found, repeated: boolean): LastStart {
   const { text, remedy } = exitCauses[cause]
-  const line = oneLine(whole, 300)
-  return { cause, line, remedy, repeated, text: line === '' ? text : `${text} Its log says "${line}".` }
+  const line = cause === 'stopped' ? '' : oneLine(messageIn(whole), 300)
+  const said = line === '' ? text : `${text} Its log says "${line}".`
+  return { cause, line, at: timeIn(whole), remedy, repeated, text: said }
 }
 
 const isSameFailure = (one: Found, other: Found | undefined): boolean =>
@@ -101,18 +105,18 @@ function startsIn(log: string): readonly (readonly string[])[] {
 }
 
 /** Finds the first line that ends a start. Later ones are its consequences. */
-function endOf(lines: readonly string[]): (Found & { readonly at: number }) | undefined {
-  const at = lines.findIndex((line) => stop.test(line) || isFailure(line))
-  const [first, ...after] = at === -1 ? [] : lines.slice(at)
+function endOf(lines: readonly string[]): (Found & { readonly index: number }) | undefined {
+  const index = lines.findIndex((line) => stop.test(line) || isFailure(line))
+  const [first, ...after] = index === -1 ? [] : lines.slice(index)
   if (first === undefined) return undefined
-  if (stop.test(first)) return { cause: 'stopped', line: '', at }
-  const line = messageIn(lastWords(lines[at - 1], first))
-  const cause = causeIn(line)
+  if (stop.test(first)) return { cause: 'stopped', line: first, index }
+  const line = lastWords(lines[index - 1], first)
+  const cause = causeIn(messageIn(line))
   const memory = cause === 'killed' ? after.find((each) => causeIn(each) === 'outOfMemory') : undefined
-  if (memory !== undefined) return { cause: 'outOfMemory', line: messageIn(memory), at }
+  if (memory !== undefined) return { cause: 'outOfMemory', line: memory, index }
   // A database file that is cut off or overwritten crashes the code that reads its pages.
   const inDatabase = after.slice(0, 8).some((each) => each.startsWith('go.etcd.io/bbolt'))
-  return { cause: cause === 'panic' && inDatabase ? 'damagedDatabase' : cause, line, at }
+  return { cause: cause === 'panic' && inDatabase ? 'damagedDatabase' : cause, line, index }
 }
 
 /**
@@ -128,9 +132,9 @@ function lastWords(before: string | undefined, end: string): string {
 function troubleIn(lines: readonly string[]): Found | undefined {
   const last = lines.at(-1) ?? ''
   if (/db file is flocked by another process|holds the file lock/.test(last))
-    return { cause: 'dataLocked', line: messageIn(last) }
+    return { cause: 'dataLocked', line: last }
   const mismatch = lines.slice(-20).findLast((line) => line.includes('cluster ID mismatch'))
-  return mismatch === undefined ? undefined : { cause: 'otherCluster', line: messageIn(mismatch) }
+  return mismatch === undefined ? undefined : { cause: 'otherCluster', line: mismatch }
 }
 
 /** Returns the message and the error of a line. The line may be cut off, so it is not parsed as JSON. */
@@ -142,4 +146,11 @@ export function messageIn(line: string): string {
   const parts = [message === 'discovery failed' ? undefined : message, field('error')].filter(Boolean)
   const text = parts.join(': ') || line.replace(/^[\d-]+ [\d:.]+ [A-Z] \| |^quorate: /, '')
   return text.replace(/\p{Cc}/gu, ' ')
+}
+
+/** Returns the time of a line in UTC, or "". The plain format of etcd 3.4 has no time zone, so it does not count. */
+export function timeIn(line: string): string {
+  const time = /(?:^|"ts": ?")(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d))/.exec(line)?.[1]
+  const ms = Date.parse(time ?? '')
+  return Number.isNaN(ms) ? '' : new Date(ms).toISOString()
 }

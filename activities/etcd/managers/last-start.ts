@@ -2,7 +2,7 @@ import type { Service } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { logInFile, sh } from './commands.ts'
-import { judgeLog, type LastStart, unknownExit } from './exit-cause.ts'
+import { judgeLog, type LastStart, timeIn, unknownExit } from './exit-cause.ts'
 import { serviceManager } from './manager.ts'
 import type { LogLimits, ServiceCommand } from './service-manager.ts'
 
@@ -31,15 +31,12 @@ export async function readLog(host: RemoteHost, service: Service, minutes?: numb
 
 /**
  * Returns the time at which etcd lost its leader for good, in UTC; "" if its log does not tell. Raft logs each change
- * (`node.run` in etcd-io/raft, node.go). Only lines in JSON count, because the text format has no time zone.
+ * (`node.run` in etcd-io/raft, node.go).
  */
 export async function readLeaderLoss(host: RemoteHost, service: Service): Promise<string> {
   const source = serviceManager(service).log
   const log = source && (await printLog(host, source, undefined, lastLeaderChange))
-  const ms = Date.parse(
-    /"ts":"([^"]+)".* lost leader/.exec(log && 'value' in log ? log.value : '')?.[1] ?? '',
-  )
-  return Number.isNaN(ms) ? '' : new Date(ms).toISOString()
+  return log && 'value' in log && log.value.includes(' lost leader') ? timeIn(log.value) : ''
 }
 
 async function printLog(

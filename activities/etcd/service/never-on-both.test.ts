@@ -138,7 +138,15 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
     /expects m1 at http:\/\/old:2380, not at http:\/\/new:2380/,
   ],
 ])('it must not start with %s', (_what, over, message) => {
-  expect(isOnlyInstance(facts(over))).toEqual({ is: 'no', why: expect.stringMatching(message) })
+  expect(isOnlyInstance(facts(over))).toMatchObject({ is: 'no', why: expect.stringMatching(message) })
+})
+
+test('stale data has a code', () => {
+  const ends = new Map([
+    ['new:/data', end(1, 100)],
+    ['old:/x', end(1, 101)],
+  ])
+  expect(isOnlyInstance(facts({ ends }))).toMatchObject({ is: 'no', code: 'stale-data' })
 })
 
 const unreadable: DataDirectory = {

@@ -40,6 +40,10 @@ export async function refuseSecondInstance(context: ActionContext, at: ClusterHo
   return identity
 }
 
+/** Answers what `refuseSecondInstance` would decide. The code is `stale-data` if a newer copy of the data exists. */
+export const checkOnlyInstance = async (context: ActionContext, at: ClusterHost): Promise<Answer> =>
+  isOnlyInstance(await startFacts(context, at))
+
 export interface ClusterHost {
   readonly cluster: string
   readonly host: string
@@ -132,6 +136,7 @@ function isNewest({ host, dataDir, ends }: StartFacts, { memberId }: Identity): 
   if (!newer) return yes
   return no(
     `its data is stale: ${newer[0]} has newer data of member ${memberId} (log segment ${newer[1].segment}, ${newer[1].written} bytes, against ${own.segment}, ${own.written} bytes). The member would lose writes that it acknowledged. Use the newer directory, or replace the member.`,
+    'stale-data',
   )
 }
 
