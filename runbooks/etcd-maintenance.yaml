@@ -35,7 +35,7 @@ steps:
       tolerate: [NOSPACE]
   - id: orphans
     name: lower the alarm of a member that is gone, if all others hold the same data
-    if: steps.first.alarms.exists(alarm, alarm.startsWith("CORRUPT on the member with ID "))
+    if: steps.first.raised.exists(alarm, alarm.kind == "CORRUPT" && alarm.member == "")
     uses: etcd.alarm.disarm
     with: { gone: true }
   - id: before # This runbook repairs NOSPACE, so a member with that alarm counts as healthy.
@@ -45,7 +45,7 @@ steps:
       tolerate: [NOSPACE]
   - name: maintenance is safe
     assert:
-      - that: steps.before.alarms.all(alarm, alarm.startsWith("NOSPACE"))
+      - that: steps.before.raised.all(alarm, alarm.kind == "NOSPACE")
         else: >-
           An alarm reports corrupt data: ${{ steps.before.alarms.join(', ') }}. Replace that member first
           (etcd-replace-member). Nothing was changed.

@@ -9,6 +9,7 @@ export const oneLine = (text: string, longest: number): string =>
   shortened(text.replace(/\s+/g, ' ').trim(), longest)
 
 /** The text with a small first letter, to continue a sentence. */
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 export const uncapitalized = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
 
 /** `2026-03-01T14:05:30Z`, from milliseconds since 1970. */

@@ -123,6 +123,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'inventory',
     'etcd/client',
     'etcd/host',
+    'etcd/messages',
     'etcd/inspect',
     'etcd/settings',
     'etcd/managers',

@@ -85,8 +85,9 @@ export const statusAnswer = z
  * Source: etcd, `maintenanceServer.Status`.
  */
 function alarmIn(error: string): Alarm | undefined {
-  const [, member, kind] = /^memberID:(\d+)\s+alarm:(\w+)\s*$/.exec(error) ?? []
-  if (member === undefined) return undefined
+  // Protobuf's text format leaves out the ID 0.
+  const [, member = '0', kind] = /^(?:memberID:(\d+)\s+)?alarm:(\w+)\s*$/.exec(error) ?? []
+  if (kind === undefined) return undefined
   return {
     memberId: BigInt(member).toString(16),
     kind: alarmKinds.find((known) => known === kind) ?? 'UNKNOWN',

@@ -9,6 +9,14 @@ const whyNotPause = (...asked: Parameters<typeof refusalsOfPause>) => refusalsOf
 
 type Kind = 'well' | 'down' | 'unknown' | 'lagging' | 'learner' | 'unstarted'
 
+function alarms(...texts: readonly string[]): Pick<Inspection, 'alarms' | 'raised'> {
+  const raised = texts.map((text) => {
+    const [kind, member = ''] = text.split(' on ')
+    return { kind: kind === 'CORRUPT' ? kind : 'NOSPACE', member, memberId: member } as const
+  })
+  return { alarms: [...texts], raised }
+}
+
 /** Members m1, m2, …; the first is the leader. */
 function cluster(...kinds: readonly Kind[]): Inspection {
   const members = kinds.map((kind, index) => view(`m${index + 1}`, kind, index === 0))
@@ -39,7 +47,10 @@ function cluster(...kinds: readonly Kind[]): Inspection {
     dbSizeBytes: 1,
     dbSizeInUseBytes: 1,
     learners: kinds.filter((kind) => kind === 'learner' || kind === 'unstarted').length,
+    split: false,
     alarms: [],
+    raised: [],
+    findings: [],
     problems: [],
     members,
     byName: Object.fromEntries(members.map((member) => [member.name, member])),
@@ -58,6 +69,8 @@ function view(name: string, kind: Kind, isLeader: boolean): MemberView {
     stray: false,
     healthy,
     why: healthy ? '' : `${name} is ${kind}`,
+    reason: healthy ? '' : 'member-unreachable',
+    started: true,
     isLeader,
     isLearner: kind === 'learner' || kind === 'unstarted',
     version: '3.6.16',
@@ -151,7 +164,7 @@ test('a host without a member may always be stopped', () => {
 })
 
 test.each([
-  ['an alarm', { alarms: ['NOSPACE on m1'] }, /an alarm is raised: NOSPACE on m1/],
+  ['an alarm', alarms('NOSPACE on m1'), /an alarm is raised: NOSPACE on m1/],
   ['two clusters', { clusterId: '' }, /different cluster IDs/],
   ['no leader', { leader: '' }, /do not agree on a leader/],
 ])('%s forbids it', (_what, over, message) => {
@@ -159,14 +172,14 @@ test.each([
 })
 
 test('an unhealthy member may be stopped despite its alarm', () => {
-  const seen = { ...cluster('well', 'well', 'lagging'), alarms: ['CORRUPT on m3'] }
+  const seen = { ...cluster('well', 'well', 'lagging'), ...alarms('CORRUPT on m3') }
   expect(whyNotDisrupt(seen, 'm3')).toBeUndefined()
 })
 
 test('one of two corrupt members may be stopped while the others are a quorum', () => {
   const seen = {
     ...cluster('well', 'well', 'well', 'lagging', 'lagging'),
-    alarms: ['CORRUPT on m4', 'CORRUPT on m5'],
+    ...alarms('CORRUPT on m4', 'CORRUPT on m5'),
   }
   expect(whyNotDisrupt(seen, 'm5')).toBeUndefined()
 })
@@ -183,13 +196,13 @@ test.each<[string, Inspection, readonly string[]]>([
   ['one of two', cluster('well', 'well'), ['quorum']],
   [
     'all of it',
-    { ...cluster('well', 'down', 'well'), alarms: ['CORRUPT on m2'], leader: '' },
+    { ...cluster('well', 'down', 'well'), ...alarms('CORRUPT on m2'), leader: '' },
     ['health', 'alarm', 'leader', 'quorum'],
   ],
   ['nobody can be asked', cluster('unknown', 'unknown', 'unknown'), ['health', 'identity', 'quorum']],
   [
     'an unknown one, and an alarm of another',
-    { ...cluster('well', 'well', 'unknown'), alarms: ['NOSPACE on m1'] },
+    { ...cluster('well', 'well', 'unknown'), ...alarms('NOSPACE on m1') },
     ['alarm'],
   ],
   [
@@ -222,7 +235,7 @@ test('no member is added or promoted on the strength of unknown voters, and the 
   expect(whyNotPromote(seats, 'm4')).toMatch(/^too few voters are known to be healthy/)
 })
 
-const full = { alarms: ['NOSPACE on m1', 'NOSPACE on m2'] }
+const full = alarms('NOSPACE on m1', 'NOSPACE on m2')
 
 test.each<[string, Inspection, string, boolean, RegExp | undefined]>([
   ['three well members', cluster('well', 'well', 'well'), 'm3', false, may],
@@ -235,14 +248,14 @@ test.each<[string, Inspection, string, boolean, RegExp | undefined]>([
   ],
   [
     'an alarm of another kind',
-    { ...cluster('well', 'well', 'well'), alarms: ['CORRUPT on m1'] },
+    { ...cluster('well', 'well', 'well'), ...alarms('CORRUPT on m1') },
     'm3',
     false,
     /an alarm is raised: CORRUPT/,
   ],
   [
     'the same, an outage accepted',
-    { ...cluster('well', 'well', 'well'), alarms: ['CORRUPT on m1'] },
+    { ...cluster('well', 'well', 'well'), ...alarms('CORRUPT on m1') },
     'm3',
     true,
     /CORRUPT/,

@@ -122,11 +122,12 @@ export function refusalsOfStop(
   const left = others.filter((view) => view.healthy && !view.isLearner).length
   const quorum = quorumOf(seen.voters)
   // A member with an alarm of its own is replaced, and has to be stopped for that.
-  const alarms = seen.alarms.filter((alarm) => target.healthy || !alarm.endsWith(` on ${target.name}`))
-  const isOut =
-    target.serves === 'no' || (!target.healthy && seen.alarms.includes(`CORRUPT on ${target.name}`))
+  const own = seen.raised.filter((alarm) => !target.healthy && alarm.member === target.name)
+  const isOut = target.serves === 'no' || own.some(({ kind }) => kind === 'CORRUPT')
   return [
-    ...(isOut ? [] : [...refusalsOfOthers(unwell), ...refusalsOfAlarms(alarms)]),
+    ...(isOut
+      ? []
+      : [...refusalsOfOthers(unwell), ...refusalsOfAlarms(seen, (alarm) => !own.includes(alarm))]),
     ...undecided(seen),
     ...(left < quorum
       ? refusal(
@@ -144,8 +145,13 @@ const refusal = (guard: GuardName, why: string): readonly Refusal[] => [{ guard,
 const refusalsOfOthers = (unhealthy: readonly MemberView[]): readonly Refusal[] =>
   unhealthy.length > 0 ? refusal('health', `the others must all be well, and ${whys(unhealthy)}.`) : []
 
-const refusalsOfAlarms = (alarms: readonly string[]): readonly Refusal[] =>
-  alarms.length > 0 ? refusal('alarm', `an alarm is raised: ${alarms.join(', ')}.`) : []
+function refusalsOfAlarms(
+  { raised, alarms }: Inspection,
+  counts: (alarm: Inspection['raised'][number]) => boolean,
+): readonly Refusal[] {
+  const texts = raised.flatMap((alarm, at) => (counts(alarm) ? [alarms[at]] : []))
+  return texts.length > 0 ? refusal('alarm', `an alarm is raised: ${texts.join(', ')}.`) : []
+}
 
 const whys = (members: readonly MemberView[]): string =>
   members.map(({ why }) => why.replace(/\.$/, '')).join('; ')
@@ -168,13 +174,12 @@ function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): P
 export function refusalsOfPause(seen: Inspection, { member, outage }: Pause['pauses']): readonly Refusal[] {
   const target = seen.byName[member]
   if (!target) return refusal('identity', `${member} is not a member.`)
-  const foreign = seen.alarms.filter((alarm) => !alarm.startsWith('NOSPACE'))
   const unwell = seen.members.filter(({ healthy, name }) => !healthy && name !== member)
   return [
     ...(target.healthy ? [] : refusal('health', `it is not healthy: ${target.why}.`)),
-    ...refusalsOfAlarms(foreign),
+    ...refusalsOfAlarms(seen, ({ kind }) => kind !== 'NOSPACE'),
     ...refusalsOfOthers(unwell),
-    ...(outage ? [] : refusalsOfStop({ ...seen, alarms: [] }, member)),
+    ...(outage ? [] : refusalsOfStop({ ...seen, raised: [] }, member)),
   ]
 }
 

@@ -4,41 +4,35 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
-import { inspectCluster } from './inspect.ts'
+import { type Answers, assess } from './assess.ts'
+import { askMembers } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
+import { wrongMembers } from './judge-data.ts'
 import { readHashes, type Reuse } from './recent-hashes.ts'
 
+export const inspectAsItIs = async (...asked: Parameters<typeof askAsItIs>): Promise<Inspection> =>
+  assess(await askAsItIs(...asked))
+
 /**
- * Inspects a cluster while its membership changes. Asks each member on the host that its peer URL names, because the
- * inventory is updated last and may lack a new member.
+ * Asks the members while the membership changes. Asks each on the host that its peer URL names, because the inventory is
+ * updated last and may lack a new member. Waits for an election.
  */
-export async function inspectAsItIs(
+async function askAsItIs(
   context: ActionContext,
   name: string,
   tolerate: readonly AlarmKind[] = [],
-): Promise<Inspection> {
+): Promise<Answers> {
   const cluster = clusterNamed(context.inventory, name)
-  const look = (members: Cluster['members']) =>
-    inspectCluster({ ...cluster, members }, context.cluster(name), {
-      hash: false,
-      tolerate,
-      signal: context.signal,
-    })
-  const seen = await lookAfterElection(() => look(cluster.members), context.signal)
-  const elsewhere = seen.members.filter(isElsewhere)
-  if (elsewhere.length === 0) return seen
-  return look({
-    ...cluster.members,
-    ...Object.fromEntries(elsewhere.map((view) => [view.name, view.peerHost])),
-  })
-}
-
-/** Repeats the inspection until there is a leader, for at most 5 s. */
-async function lookAfterElection(look: () => Promise<Inspection>, signal: AbortSignal): Promise<Inspection> {
+  const { signal } = context
+  const ask = (members: Cluster['members']) =>
+    askMembers({ ...cluster, members }, context.cluster(name), { hash: false, tolerate, signal })
   const endMs = Date.now() + electionMs
   for (;;) {
-    const seen = await look()
-    if (seen.leader !== '' || Date.now() > endMs) return seen
+    const answers = await ask(cluster.members)
+    const { leader, members } = assess(answers)
+    const elsewhere = members.filter(isElsewhere).map((view) => [view.name, view.peerHost])
+    if (leader !== '' || Date.now() > endMs)
+      return elsewhere.length === 0 ? answers : ask({ ...cluster.members, ...Object.fromEntries(elsewhere) })
     await sleep(200, undefined, { signal })
   }
 }
@@ -46,14 +40,16 @@ async function lookAfterElection(look: () => Promise<Inspection>, signal: AbortS
 const electionMs = 5000
 
 /** Returns true if the member was asked on another host than its peer URL names. Ignores members that never started. */
-function isElsewhere({ name, peerHost, host }: MemberView): boolean {
-  return peerHost !== '' && peerHost !== host && !name.startsWith('(')
+function isElsewhere({ started, peerHost, host }: MemberView): boolean {
+  return peerHost !== '' && peerHost !== host && started
 }
 
 /** An inspection together with the hashes of its voters. */
 export interface DataSeen {
   readonly seen: Inspection
   readonly held: HashVerdict
+  /** The inspection in which a member with wrong data counts as unhealthy. */
+  readonly withData: Inspection
 }
 
 /**
@@ -65,14 +61,16 @@ export async function inspectWithData(
   tolerate: readonly AlarmKind[] = [],
   reuse: Reuse = 'run',
 ): Promise<DataSeen> {
-  const look = () => inspectAsItIs(context, name, tolerate)
-  const seen = await look()
+  const first = await askAsItIs(context, name, tolerate)
+  const seen = assess(first)
   const startMs = performance.now()
   const voters = seen.members
     .filter(({ id, reachable, isLearner, stray }) => id !== '' && reachable && !isLearner && !stray)
     .map(({ name: member, host, id }) => ({ member, host, id }))
   const held = await readHashes(context, name, voters, reuse)
-  return { held, seen: performance.now() - startMs > freshMs ? await look() : seen }
+  const answers = performance.now() - startMs > freshMs ? await askAsItIs(context, name, tolerate) : first
+  const wrong = wrongMembers(held, seen.quorum)
+  return { held, seen: assess({ ...answers, wrong }), withData: assess({ ...answers, held }) }
 }
 
 const freshMs = 200

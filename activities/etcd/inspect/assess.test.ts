@@ -117,7 +117,7 @@ test('the numbers of a stray count for nothing', () => {
     revision: 9,
     maxLag: 0,
   })
-  expect(seen.byName['m1']).toMatchObject({ id: 'a1', why: expect.stringMatching(/etcd-replace-member/) })
+  expect(seen.byName['m1']).toMatchObject({ id: 'a1', reason: 'member-stray' })
 })
 
 test('of two clusters without a majority, neither is believed', () => {
@@ -128,19 +128,19 @@ test('of two clusters without a majority, neither is believed', () => {
   })
 })
 
-test.each<[urls: Partial<EtcdMember>, problem: RegExp | undefined]>([
+test.each<[urls: Partial<EtcdMember>, code: string | undefined]>([
   [{ peerUrls: ['http://192.168.0.1:2380', 'http://10.0.0.1:2380'] }, undefined],
   [{ peerUrls: ['https://10.0.0.1:2380'], clientUrls: ['https://10.0.0.1:2379'] }, undefined],
   [{ peerUrls: ['http://one.example:2380'], clientUrls: ['http://localhost:2379'] }, undefined],
-  [{ peerUrls: ['http://10.0.0.9:2380'] }, /peer URL http:..10.0.0.9:2380, but/],
-  [{ peerUrls: ['http://localhost:2380'] }, /peer URL/],
-  [{ peerUrls: ['http://one.example:2390'] }, /peer URL/],
-  [{ peerUrls: ['http://h2:2380'] }, /peer URL .* of h2, but/],
-  [{ peerUrls: ['http://10.0.0.1:2380', 'http://10.0.0.2:2380'] }, /peer URL .* of h2, but/],
-  [{ clientUrls: ['http://10.0.0.2:2379'] }, /client URL/],
-])('a member with %j', (urls, problem) => {
-  const { problems } = look(['serves', 'serves', 'serves'], [{ ...entry(1), ...urls }, entry(2), entry(3)])
-  expect(problems).toEqual(problem ? [expect.stringMatching(problem)] : [])
+  [{ peerUrls: ['http://10.0.0.9:2380'] }, 'peer-url-differs'],
+  [{ peerUrls: ['http://localhost:2380'] }, 'peer-url-differs'],
+  [{ peerUrls: ['http://one.example:2390'] }, 'peer-url-differs'],
+  [{ peerUrls: ['http://h2:2380'] }, 'peer-url-differs'],
+  [{ peerUrls: ['http://10.0.0.1:2380', 'http://10.0.0.2:2380'] }, 'peer-url-differs'],
+  [{ clientUrls: ['http://10.0.0.2:2379'] }, 'client-url-differs'],
+])('a member with %j', (urls, code) => {
+  const { findings } = look(['serves', 'serves', 'serves'], [{ ...entry(1), ...urls }, entry(2), entry(3)])
+  expect(findings).toMatchObject(code ? [{ code, member: 'm1', host: 'h1' }] : [])
 })
 
 test("a single member may have etcd's default peer URL, until another one is to join", () => {
@@ -166,4 +166,24 @@ test('the names of alarms and of a member that has not started are frozen', () =
   expect(seen.alarms.toSorted()).toEqual(['CORRUPT on the member with ID beef', 'NOSPACE on m2'])
   expect(seen.members.map(({ name }) => name)).toContain('(not started a4)')
   expect(seen.problems).toContainEqual(expect.stringMatching(/^\(not started/))
+})
+
+test('an alarm without a member ID belongs to the member whose keys differ', () => {
+  const alarms = [{ memberId: '0', kind: 'CORRUPT' } as const]
+  const seats = numbers
+    .map((n) => seat(n, 'serves', numbers.map(entry)))
+    .map((one) => ({ ...one, ...(one.status && { status: { ...one.status, alarms } }) }))
+  const answers = { cluster, at: {}, maxLag: 100, seats }
+  expect(assess(answers)).toMatchObject({ margin: 1, findings: [{ code: 'alarm-without-member' }] })
+  const held = {
+    outcome: 'different',
+    revision: 9,
+    byMember: { m1: 'x', m2: 'x', m3: 'y' },
+    why: '',
+  } as const
+  expect(assess({ ...answers, held })).toMatchObject({
+    margin: 0,
+    raised: [{ kind: 'CORRUPT', member: 'm3' }],
+    findings: [{ code: 'member-alarm' }, { code: 'member-data-differs', member: 'm3' }],
+  })
 })

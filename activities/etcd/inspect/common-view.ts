@@ -1,5 +1,6 @@
 import type { Alarm, EtcdMember, Membership } from '../client/answers.ts'
 import { mainCluster } from '../client/main-cluster.ts'
+import { type Found, found } from '../messages/explain.ts'
 import type { SeatFacts } from '../client/sweep.ts'
 
 /** The members' common answers, and the answers in which they disagree. */
@@ -8,16 +9,16 @@ export interface Common {
   readonly clusterId: string
   readonly leaderId: string
   readonly committed: number
-  readonly alarms: readonly (Alarm & { readonly text: string })[]
-  readonly disagreements: readonly string[]
+  readonly alarms: readonly (Alarm & { readonly member: string; readonly text: string })[]
+  readonly disagreements: readonly Found[]
   /** The members on whose hosts another cluster answers. Their answers count for nothing else. */
   readonly strays: readonly string[]
   /** Several clusters answer, and it is unknown which of them is the right one. */
   readonly split: boolean
 }
 
-/** Compares the answers of all members. Pure. */
-export function commonView(all: readonly SeatFacts[]): Common {
+/** Compares the answers of all members. `wrong` are the members whose keys are known to differ. Pure. */
+export function commonView(all: readonly SeatFacts[], wrong: readonly string[] = []): Common {
   const { strays, split } = findStrays(all)
   const seats = all.filter(({ member }) => !strays.includes(member))
   const statuses = statusesOf(seats)
@@ -31,19 +32,18 @@ export function commonView(all: readonly SeatFacts[]): Common {
   const lists = grouped(
     seats.flatMap((seat) => (seat.membership ? [[seat.member, listText(seat.membership.members)]] : [])),
   )
+  const leaderNames = asText(leaders, '', (id) => nameOf(membership, id))
   const disagreements = [
-    clusterIds.size > 1 && `Members belong to different clusters: ${asText(clusterIds, 'cluster ')}.`,
-    leaders.size > 1 &&
-      !split &&
-      `Members name different leaders: ${asText(leaders, '', (id) => nameOf(membership, id))}.`,
-    lists.size > 1 && `Members see different memberships: ${asText(lists, '')}.`,
-  ].filter((text) => typeof text === 'string')
+    clusterIds.size > 1 && found('cluster-ids-differ', { answers: asText(clusterIds, 'cluster ') }),
+    leaders.size > 1 && !split && found('leaders-differ', { answers: leaderNames }),
+    lists.size > 1 && found('memberships-differ', { answers: asText(lists, '') }),
+  ].filter((one) => one !== false)
   return {
     membership,
     clusterId: split ? '' : (statuses[0]?.clusterId ?? ''),
     leaderId: leaderOf(seats),
     committed: Math.max(0, ...statuses.map((status) => status.raftIndex)),
-    alarms: alarmsOf(seats, membership),
+    alarms: alarmsOf(seats, membership, wrong),
     disagreements,
     strays,
     split,
@@ -112,11 +112,25 @@ export function listText(members: readonly EtcdMember[]): string {
     .join(' ')
 }
 
-function alarmsOf(seats: readonly SeatFacts[], membership: Membership | undefined) {
-  const all = seats.flatMap(({ status }) => status?.alarms ?? [])
+/**
+ * etcd 3.4 and 3.5 raise CORRUPT with the ID 0, because the leader cannot tell whose data is wrong. That alarm is
+ * attributed to the members whose keys differ. Source: etcd-io/etcd#14849.
+ */
+function alarmsOf(seats: readonly SeatFacts[], membership: Membership | undefined, wrong: readonly string[]) {
+  const entries = membership?.members ?? []
+  const blamed = entries.filter(({ name }) => wrong.includes(name))
+  const all = seats
+    .flatMap(({ status }) => status?.alarms ?? [])
+    .flatMap((alarm) =>
+      alarm.memberId === '0' && blamed.length > 0
+        ? blamed.map(({ id }) => ({ ...alarm, memberId: id }))
+        : alarm,
+    )
   const distinct = new Map(all.map((alarm) => [`${alarm.kind} ${alarm.memberId}`, alarm]))
-  return [...distinct.values()].map((alarm) => ({
-    ...alarm,
-    text: `${alarm.kind} on ${nameOf(membership, alarm.memberId)}`,
+  return [...distinct.values()].map(({ kind, memberId }) => ({
+    kind,
+    memberId,
+    member: entries.find(({ id }) => id === memberId)?.name ?? '',
+    text: memberId === '0' ? kind : `${kind} on ${nameOf(membership, memberId)}`,
   }))
 }

@@ -3,13 +3,12 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
-import { assess } from './assess.ts'
+import { type Answers, assess } from './assess.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
-import { withData } from './judge-data.ts'
 import { readHashes, type Voter } from './recent-hashes.ts'
 import { supposedInspection } from './supposed-inspection.ts'
 import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
@@ -67,12 +66,15 @@ interface InspectOptions extends CallOptions {
   readonly compare?: (voters: readonly Voter[]) => Promise<HashVerdict>
 }
 
-/** Inspects a cluster. Throws `InputError` if `at` contains an unknown member or host. */
-export async function inspectCluster(
+export const inspectCluster = async (...asked: Parameters<typeof askMembers>): Promise<Inspection> =>
+  assess(await askMembers(...asked))
+
+/** Asks every member. Throws `InputError` if `at` contains an unknown member or host. */
+export async function askMembers(
   cluster: Cluster,
   etcd: EtcdCluster,
   asked: InspectOptions = {},
-): Promise<Inspection> {
+): Promise<Answers> {
   const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
   for (const [member, host] of Object.entries(at)) {
     if (host === '' || !Object.values(at).includes('')) hostOfMember(cluster, member)
@@ -88,14 +90,13 @@ export async function inspectCluster(
   }
   const judged = { cluster, at, maxLag, tolerate }
   const seats = await look()
-  if (!hash) return assess({ ...judged, seats })
+  if (!hash) return { ...judged, seats }
   const startMs = performance.now()
   const voters = withoutStrays(seats).flatMap(({ member, host, status }) =>
     status && !status.isLearner ? [{ member, host, id: status.memberId }] : [],
   )
   const held = await (compare?.(voters) ?? compareHashes(etcd, voters, options))
-  const long = performance.now() - startMs > freshMs
-  return withData(assess({ ...judged, seats: long ? await look() : seats }), held)
+  return { ...judged, held, seats: performance.now() - startMs > freshMs ? await look() : seats }
 }
 
 function withoutStrays(seats: readonly SeatFacts[]): readonly SeatFacts[] {

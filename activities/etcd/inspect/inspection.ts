@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { finding } from '../messages/finding.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -24,6 +25,8 @@ export const memberView = z.strictObject({
     'It is a reachable voter of the cluster that sees the same leader as the others, reads through the quorum, does not lag, and has no error and no alarm. If the keys were compared, it has the same data as most members',
   ),
   why: text.describe('Why it is not healthy, as a sentence without its full stop; "" if it is healthy'),
+  reason: text.describe('The code of the finding that `why` describes; "" if it is healthy'),
+  started: yes.describe('It has run. A member that was only added has no name yet'),
   isLeader: yes.describe('It is the leader'),
   isLearner: yes.describe('It is a learner, which does not vote'),
   version: text.describe('Its etcd version, such as 3.6.16'),
@@ -58,6 +61,7 @@ export const inspection = z.strictObject({
     '"yes" if a member reads through the quorum, "no" if too many voters are proven not to serve',
   ),
   quorumWhy: text.describe('Why the quorum is lost or unknown, as sentences; "" if it lives'),
+  split: yes.describe('Several clusters answer, and it is unknown which is the right one'),
   strays: z
     .array(text)
     .describe('Members on whose hosts another cluster answers. The other fields leave its answers out'),
@@ -94,6 +98,16 @@ export const inspection = z.strictObject({
   dbSizeBytes: whole.describe('Size of the largest database file'),
   dbSizeInUseBytes: whole.describe('The largest part of a database file in use'),
   alarms: z.array(text).describe('Raised alarms, such as "NOSPACE on etcd-1"'),
+  raised: z
+    .array(
+      z.strictObject({
+        kind: z.enum(['NONE', 'NOSPACE', 'CORRUPT', 'UNKNOWN']).describe('The type of the alarm'),
+        member: text.describe('Its member; "" if that was removed or is unknown'),
+        memberId: text.describe('The ID of that member; "0" if the alarm names none'),
+      }),
+    )
+    .describe('The same alarms as data, in the same order'),
+  findings: z.array(finding).describe('The same as `problems`, with codes and evidence'),
   problems: z
     .array(text)
     .describe('All problems, including differences from the inventory, one sentence each'),
@@ -106,3 +120,6 @@ export type Inspection = z.output<typeof inspection>
 
 /** The lag of a member that does not answer. It is larger than any limit, so no gate accepts it. */
 export const unknownLag = 2_147_483_647
+
+export const hasAlarm = ({ raised }: Pick<Inspection, 'raised'>, kind: 'NOSPACE' | 'CORRUPT'): boolean =>
+  raised.some((alarm) => alarm.kind === kind)

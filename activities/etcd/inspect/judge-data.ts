@@ -1,5 +1,4 @@
 import type { HashVerdict } from '../client/compare-hashes.ts'
-import type { Inspection, MemberView } from './inspection.ts'
 
 /** The hash that a quorum of the voters has, or `undefined` if no hash is that common. */
 export function heldByMost({ byMember }: HashVerdict, quorum: number): string | undefined {
@@ -12,42 +11,6 @@ export function wrongMembers(held: HashVerdict, quorum: number): readonly string
   const most = heldByMost(held, quorum)
   if (held.outcome !== 'different' || most === undefined) return []
   return Object.keys(held.byMember).filter((member) => held.byMember[member] !== most)
-}
-
-/** Adds the hashes to an inspection. A member with wrong data counts as unhealthy. Pure. */
-export function withData(seen: Inspection, held: HashVerdict): Inspection {
-  const { outcome, revision, byMember } = held
-  const wrong = new Map(
-    wrongMembers(held, seen.quorum).map((member) => [
-      member,
-      `${member} holds other data than most members: at revision ${revision} its hash is ${byMember[member]}, and theirs is ${heldByMost(held, seen.quorum)}`,
-    ]),
-  )
-  const members = seen.members.map((view): MemberView => {
-    const why = wrong.get(view.name)
-    const hash = byMember[view.name] ?? ''
-    return why === undefined ? { ...view, hash } : { ...view, hash, healthy: false, why: view.why || why }
-  })
-  const open = outcome === 'different' && wrong.size === 0
-  return {
-    ...seen,
-    agree: outcome === 'same',
-    comparable: outcome === 'same' || outcome === 'different',
-    differing: [...wrong.keys()],
-    hash: outcome === 'same' ? (Object.values(byMember)[0] ?? '') : '',
-    hashedRevision: revision,
-    healthy: seen.healthy && wrong.size === 0,
-    margin: members.filter(({ healthy }) => healthy).length - seen.quorum,
-    problems: [
-      ...seen.problems,
-      ...[...wrong.values()].map((why) => `${why}.`),
-      ...(open
-        ? [`Members hold different data, and none of it is held by most of them: ${whatEachHolds(held)}.`]
-        : []),
-    ],
-    members,
-    byName: Object.fromEntries(members.map((view) => [view.name, view])),
-  }
 }
 
 /**

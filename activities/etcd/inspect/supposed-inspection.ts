@@ -1,4 +1,5 @@
 import type { Json } from '../../../dsl/program/program.ts'
+import { byPerson } from '../messages/explain.ts'
 import { summaryOf } from './assess.ts'
 import { wrongMembers } from './judge-data.ts'
 import { type Inspection, inspection, type MemberView, memberView, unknownLag } from './inspection.ts'
@@ -21,7 +22,15 @@ export function supposedInspection({
   const parts = isList(given) ? given.map((member) => memberPart.parse(member)) : [{}, {}, {}]
   const members = withLeader(fields.leader, parts).map(supposedMember)
   const byName = Object.fromEntries(members.map((member) => [member.name, member]))
-  return inspection.parse({ ...supposedSummary(members), ...fields, members, byName })
+  const raised = (fields.alarms ?? []).map((alarm) => supposedAlarm(alarm, members))
+  return inspection.parse({ ...supposedSummary(members), raised, ...fields, members, byName })
+}
+
+/** Tests name alarms and unstarted members in the frozen forms of the first release. */
+function supposedAlarm(alarm: string, members: readonly MemberView[]) {
+  const [, kind, removed, name] = /^(\w+)(?: on (?:the member with ID (.*)|(.*)))?$/.exec(alarm) ?? []
+  const memberId = removed ?? members.find((member) => member.name === name)?.id ?? '0'
+  return { kind: kind === 'NOSPACE' || kind === 'CORRUPT' ? kind : 'UNKNOWN', member: name ?? '', memberId }
 }
 
 /** Marks the leader: the given one, or else the first member that can lead. */
@@ -58,7 +67,8 @@ function supposedMember(part: MemberPart, index: number): MemberView {
     reachable,
     serves: servesOf(part),
     stray: false,
-    why: healthy ? '' : whyNot(name, part),
+    ...(healthy ? { why: '', reason: '' } : faultOf(name, part)),
+    started: !name.startsWith('(not started'),
     isLeader: false,
     isLearner: false,
     clusterVersion: minor,
@@ -82,9 +92,10 @@ function supposedMember(part: MemberPart, index: number): MemberView {
   })
 }
 
-function whyNot(name: string, { reachable = true, isLearner = false }: MemberPart): string {
-  if (!reachable) return `${name} does not answer`
-  return isLearner ? `${name} is a learner: it does not vote yet` : `${name} is not healthy`
+function faultOf(name: string, { reachable = true, isLearner = false }: MemberPart) {
+  if (!reachable) return { why: `${name} does not answer`, reason: 'member-unreachable' }
+  if (isLearner) return { why: `${name} is a learner: it does not vote yet`, reason: 'member-learner' }
+  return { why: `${name} is not healthy`, reason: 'member-reports-error' }
 }
 
 function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'members' | 'byName'> {
@@ -95,6 +106,7 @@ function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'memb
   )
   const hashes = new Set(Object.values(byMember))
   const agree = hashes.size === 1
+  const unhealthy = members.filter(({ healthy }) => !healthy)
   const held = { outcome: agree ? 'same' : 'different', revision: 0, byMember, why: '' } as const
   return {
     ...summary,
@@ -105,8 +117,20 @@ function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'memb
     differing: [...wrongMembers(held, summary.quorum)],
     hash: agree ? ([...hashes][0] ?? '') : '',
     hashedRevision: summary.revision,
+    split: false,
     alarms: [],
-    problems: members.filter((member) => !member.healthy).map((member) => `${member.why}.`),
+    raised: [],
+    findings: unhealthy.map(({ reason, name, host, why }) => ({
+      code: reason,
+      severity: 'urgent',
+      member: name,
+      host,
+      message: `${why}.`,
+      evidence: [{ fact: 'member', value: name, at: new Date(0).toISOString() }],
+      remedy: byPerson,
+      alternatives: [],
+    })),
+    problems: unhealthy.map(({ why }) => `${why}.`),
   }
 }
 

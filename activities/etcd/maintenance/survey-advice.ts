@@ -1,4 +1,3 @@
-import { isSplit } from '../inspect/assess.ts'
 import { adviceOnFullDisks, adviceOnHosts } from './advise-hosts.ts'
 import { adviceOnClosed, adviceOnMembers, adviceOnNextStart } from './advise-members.ts'
 import { adviceOnControlPlane, adviceOnQuorum, adviceOnSplit } from './advise-quorum.ts'
@@ -17,7 +16,7 @@ type SshLine = (host: string, script: string) => string
 
 /** Returns advice on a cluster. Pure. */
 export function adviceFor(seen: Surveyed, sshLine: SshLine): GivenAdvice {
-  const found = (isSplit(seen.etcd) ? adviceOnSplit : seen.quorum.lost === 'no' ? withQuorum : withoutQuorum)(
+  const found = (seen.etcd.split ? adviceOnSplit : seen.quorum.lost === 'no' ? withQuorum : withoutQuorum)(
     seen,
   )
   const urgent = found.filter(({ upkeep }) => !upkeep)

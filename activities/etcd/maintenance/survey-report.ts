@@ -1,5 +1,5 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { isSplit, listedMembers } from '../inspect/assess.ts'
+import { listedMembers } from '../inspect/assess.ts'
 import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { percent, reclaimableBytes } from './fragmentation.ts'
 import type { SurveyedHost, Surveyed } from './survey-view.ts'
@@ -7,7 +7,7 @@ import type { SurveyedHost, Surveyed } from './survey-view.ts'
 /** Summarizes the cluster in one line. */
 export function summaryOf({ cluster, etcd, quorum, running }: Surveyed): string {
   const closed = running.filter((each) => each.closed !== '')
-  if (isSplit(etcd)) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
+  if (etcd.split) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter(({ healthy: well }) => well).length
   const listed = listedMembers(etcd)
   const gone = etcd.members.length - listed.length
@@ -45,7 +45,7 @@ export function memberLines({ etcd, databases, hosts }: Surveyed): string[] {
       return [
         member.name,
         member.host || member.peerHost || '?',
-        isSplit(etcd) && member.reachable ? 'SPLIT' : stateText(member),
+        etcd.split && member.reachable ? 'SPLIT' : stateText(member),
         member.version || '?',
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database

@@ -2,7 +2,6 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
-import { withData } from '../inspect/judge-data.ts'
 import { findLogsElsewhere } from '../config/logs-elsewhere.ts'
 import { planMembers } from './plan-members.ts'
 
@@ -50,9 +49,9 @@ export const memberPlan = defineAction({
   }),
   example: { cluster: 'demo', change: 'expand', hosts: ['host-4', 'host-5'] },
   run: async ({ cluster: name, ...asked }, context) => {
-    const { seen, held } = await inspectWithData(context, name)
+    const { withData } = await inspectWithData(context, name)
     const cluster = clusterNamed(context.inventory, name)
-    const plan = planMembers(cluster, withData(seen, held), asked)
+    const plan = planMembers(cluster, withData, asked)
     const { steps, problems, voters, margin, lowest } = plan
     const hosts = new Set(steps.flatMap(({ from }) => (from === '' ? [] : [from])))
     return {

@@ -1,0 +1,96 @@
+import { typed } from '../../host/ssh/quote.ts'
+import { ofAnswers } from './answers.ts'
+import { type Evidence, type Finding, type Remedy } from './finding.ts'
+import { type Proposal, remedyText } from './remedies.ts'
+
+/** All codes, by the heading that the manual lists them under. A code is never renamed. */
+export const groups = { 'Answers of the members': ofAnswers }
+
+const messages = { ...ofAnswers }
+
+export type Code = keyof typeof messages
+export type EvidenceOf<Of extends Code> = Parameters<(typeof messages)[Of]['say']>[0]
+
+/** What a rule has found, before it is put into English. */
+export interface Found<Of extends Code = Code> {
+  readonly code: Of
+  /** `member` and `host` are also its subject. */
+  readonly evidence: EvidenceOf<Of> & Evidence
+  /** The best first. Without one, a person has to act. */
+  readonly remedies: readonly Proposal[]
+  /** The cluster is healthy in spite of it. */
+  readonly upkeep?: boolean
+}
+
+export const found = <Of extends Code>(
+  code: Of,
+  evidence: EvidenceOf<Of>,
+  ...remedies: readonly Proposal[]
+): Found<Of> => ({ code, evidence, remedies })
+
+export const upkeep = (one: Found, is = true): Found => ({ ...one, upkeep: is })
+
+/** Where and when facts were observed. */
+export interface Setting {
+  readonly cluster: string
+  /** Returns the time of a fact about a host, or about the cluster if `host` is "". */
+  readonly timeOf: (fact: string, host: string) => string
+  /** Returns the command that runs a script as root on a host. */
+  readonly sshLine?: (host: string, script: string) => string
+}
+
+const byCode: { readonly [Of in Code]: { readonly say: (facts: EvidenceOf<Of>) => string } } = messages
+
+export function messageOf<Of extends Code>({ code, evidence }: Found<Of>): string {
+  return byCode[code].say(evidence).replace(/(?<![.?!]"?)$/, '.')
+}
+
+/** Puts a finding into English. Pure. */
+export function explain(one: Found, setting: Setting): Finding {
+  const facts: Evidence = one.evidence
+  const [member = '', host = ''] = [facts['member'], facts['host']].map((name) => name?.toString())
+  const [remedy = byPerson, ...alternatives] = one.remedies.map((each) => remedyOf(each, host, setting))
+  return {
+    code: one.code,
+    severity: one.upkeep ? 'upkeep' : 'urgent',
+    member,
+    host,
+    message: messageOf(one),
+    evidence: Object.entries(facts)
+      .map(([fact, value = '']) => ({
+        fact,
+        value: [value].flat().join(', '),
+        at: setting.timeOf(fact, host),
+      }))
+      .filter(({ value }) => value !== ''),
+    remedy,
+    alternatives,
+  }
+}
+
+export const byPerson: Remedy = {
+  kind: 'person',
+  runbook: '',
+  inputs: {},
+  script: '',
+  command: '',
+  discards: 'nothing',
+  plan: 'unchecked',
+  text: '',
+}
+
+function remedyOf(proposal: Proposal, host: string, { cluster, sshLine }: Setting): Remedy {
+  if ('script' in proposal)
+    return { ...byPerson, ...proposal, kind: 'shell', command: sshLine?.(host, proposal.script) ?? '' }
+  const { runbook, inputs, when, discards = 'nothing' } = proposal
+  const words = Object.entries(inputs ?? {}).flatMap(([name, value]) => ['-i', `${name}=${value}`])
+  return {
+    ...byPerson,
+    kind: inputs && when === undefined ? 'run' : 'person',
+    runbook,
+    inputs: { ...inputs },
+    command: inputs ? typed(['quorate', 'run', runbook, '-c', cluster, ...words]) : '',
+    discards,
+    text: remedyText(proposal),
+  }
+}
