@@ -5,7 +5,10 @@ import { cached } from '../util/cached.ts'
 import { isJsonList, isJsonMap, isRecord, own, type Values } from '../util/json.ts'
 import type { InventoryFacts } from './inventory-facts.ts'
 
-/** Goes through a program before it runs, to the places at which it reads the inventory. */
+/**
+ * Goes through a program before it runs, to the expressions that may read the inventory. Unlike `stepsAtStart`, it must not
+ * leave out a step whose condition is false, because the run evaluates its name. What it finds is part of a plan's digest.
+ */
 
 /** What is known about a place before the first step. */
 export interface Foreseen {

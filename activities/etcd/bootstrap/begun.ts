@@ -1,31 +1,19 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { onEveryHost } from '../../common/on-every-host.ts'
+import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
+import { succeeds } from '../host/ask.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
 
 /** Returns the path of the file that a run creates on a host just before it starts etcd there for the first time. */
-export function begunMark(
-  { workDir }: { readonly workDir: string },
-  cluster: string,
-  { run }: ActionContext,
-): string {
-  return `${workDir}/new-${cluster}-${run.key}`
-}
+export const begunMark = ({ remote, cluster, context }: EtcdHost): string =>
+  `${remote.workDir}/new-${cluster.name}-${context.run.key}`
 
 /** Returns true if this run has begun to start etcd on a host. */
-export async function hasBegun(context: ActionContext, cluster: string, name: string): Promise<boolean> {
-  const host = context.host(name)
-  const { code } = await host.exec({
-    reads: true,
-    argv: ['test', '-e', begunMark(host, cluster, context)],
-    privileged: true,
-  })
-  return code === 0
-}
+export const hasBegun = (host: EtcdHost): Promise<boolean> =>
+  succeeds(host.remote, 'test', '-e', begunMark(host))
 
 /** Returns the hosts on which this run has begun to start etcd. */
-export async function findBegunHosts(cluster: Cluster, context: ActionContext): Promise<readonly string[]> {
-  const begun = await onEveryHost(cluster, async (host) =>
-    (await hasBegun(context, cluster.name, host)) ? [host] : [],
-  )
-  return begun.flat()
+export async function findBegunHosts(cluster: string, context: ActionContext): Promise<readonly EtcdHost[]> {
+  const hosts = memberHosts(cluster, context)
+  const begun = await waitForAll(hosts.map(hasBegun))
+  return hosts.filter((_, at) => begun[at])
 }

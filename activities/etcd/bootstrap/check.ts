@@ -2,24 +2,28 @@ import { randomBytes } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { readDataDirectories } from '../host/data-directories.ts'
-import { ActionError, attempt, InputError, isHostFailure, RefusedError } from '../../common/failure.ts'
-import { measureClockOffset, readHostFacts } from '../host/facts.ts'
-import { probePorts } from '../../host/inspect/ports.ts'
+import { attempt, InputError } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { findServingEndpoint } from '../client/membership.ts'
-import { readServiceState, serviceManager } from '../managers/manager.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { readServiceState } from '../managers/manager.ts'
 import { readMounts, pathSeen } from '../config/mounts.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
 import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.ts'
-import { localPki, readPkiOnHost, readPkiOnWorker } from './pki.ts'
-import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
+import { readPki } from './pki.ts'
+import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
 import { findUnreachedPeers } from './reach.ts'
-import { statusOn } from './status-on.ts'
+import { statusOn } from './preconditions.ts'
+import { hasUnit } from './unit.ts'
+import { newCluster, pkiInputs, srvName } from './inputs.ts'
+import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
+import { parseChanges } from '../settings/changes.ts'
+import { problemsOf } from '../../common/problems.ts'
+import { readTargetHost } from '../host/target-host.ts'
+import { readEtcdProgram } from '../upgrade/programs.ts'
+import { readNextVersion } from '../upgrade/next-version.ts'
 
 const memberPlan = z.strictObject({
   member: z.string().describe('The member'),
@@ -28,8 +32,7 @@ const memberPlan = z.strictObject({
   later: z.record(z.string(), z.string()).describe('Settings for all later starts'),
 })
 
-const input = z.strictObject({
-  cluster: z.string().describe('The cluster to create'),
+const input = newCluster.extend({
   version: z
     .string()
     .regex(/^(\d+\.\d+\.\d+)?$/)
@@ -40,18 +43,12 @@ const input = z.strictObject({
     .default('static')
     .describe('The way in which members find each other: by a list, by SRV records, or by another etcd'),
   domain: z.string().default('').describe('dns: the domain with the SRV records'),
-  srvName: z.string().default('').describe("dns: the records' suffix, as in --discovery-srv-name"),
+  srvName,
   registry: z
     .string()
     .default('')
     .describe('service: the cluster in the inventory that is the discovery service'),
-  pki: z.string().default('/etc/etcd/pki').describe('Directory for the certificates on every host'),
-  pkiFrom: z
-    .string()
-    .default('')
-    .describe(
-      "Directory on the worker's machine to upload certificates from, with one subdirectory for each host; relative to the inventory",
-    ),
+  ...pkiInputs,
   settings: z.array(z.string()).default([]).describe('More settings, each as flag=value'),
 })
 type Input = z.output<typeof input>
@@ -79,45 +76,32 @@ export const bootstrapCheck = defineAction({
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const token = randomBytes(16).toString('hex')
-    const { settings: more, wrong } = settingsFrom(asked.settings)
+    const { settings: more, problems: invalid } = parseChanges(asked.settings)
     const discovery = discoveryOf(asked, token, context)
-    const plan = { cluster, discovery, pki: asked.pki, more }
-    const uploadable = await hasVersion(cluster, asked.version)
     const hosts = await Promise.all(
-      Object.keys(cluster.etcd).map((host) => look({ cluster, asked, context, host })),
+      Object.keys(cluster.etcd).map((host) => look(etcdHost({ cluster, host }, context), asked)),
     )
-    const problems = [
-      ...wrong.map((text) => `"${text}" is not a setting: write it as flag=value.`),
-      ...Object.entries(cluster.etcd).flatMap(([host, { service }]) =>
-        serviceManager(service).isSetUpByKubeadm
-          ? [
-              `${host} is to run etcd as a static pod, and kubeadm creates such a cluster: use \`kubeadm init\`, then \`kubeadm join --control-plane\`.`,
-            ]
-          : [],
-      ),
-      ...judgeNewCluster({
+    const problems = problemsOf(
+      invalid,
+      judgeNewCluster({
         cluster,
         hosts,
-        uploadable,
+        uploadable: await hasVersion(cluster, asked.version),
         version: asked.version,
         nowMs: Date.now(),
         needsDiscoveryService: discovery.kind === 'service',
-        pkiOf: (host) =>
-          asked.pkiFrom === ''
-            ? `${asked.pki} on ${host}`
-            : join(localPki(context.inventory, asked.pkiFrom, host).root, host),
       }),
-      ...(await registryProblems(discovery, context)),
-    ]
+      discovery.kind === 'service' && (await checkRegistry(discovery.registry, context)),
+    )
     const canListen =
       problems.length === 0 &&
       hosts.every(({ seen, member }) => member === undefined || seen?.facts.etcd !== undefined)
-    const all = [...problems, ...(canListen ? await findUnreachedPeers(cluster, context) : [])]
+    const all = problemsOf(problems, canListen && (await findUnreachedPeers(cluster.name, context)))
     const members = await Promise.all(
-      Object.entries(cluster.members).map(async ([member, host]) => {
+      memberHosts(cluster, context).map(async ({ member, name: host, remote, layout }) => {
         const answers = hosts.some((each) => each.host === host && each.seen !== undefined)
-        const mounts = answers ? await readMounts(context.host(host), layoutOn(cluster, host)) : undefined
-        const own = { ...plan, pki: pathSeen(mounts, asked.pki) }
+        const mounts = answers ? await readMounts(remote, layout) : undefined
+        const own = { cluster, discovery, more, pki: pathSeen(mounts, asked.pki) }
         return { member, host, first: firstSettings(own, host), later: laterSettings(own, host) }
       }),
     )
@@ -129,7 +113,7 @@ export const bootstrapCheck = defineAction({
       reached: canListen,
       hosts: members.map(({ host }) => host),
       initialCluster: initialClusterOf(cluster),
-      version: asked.version || (hosts.find(({ member }) => member !== undefined)?.seen?.facts.etcd ?? ''),
+      version: asked.version || (hosts.find(({ member }) => member !== undefined)?.seen?.version ?? ''),
       tls: Object.values(cluster.members).some((host) => layoutOn(cluster, host).scheme === 'https'),
     }
   },
@@ -152,17 +136,9 @@ function discoveryOf(asked: Input, token: string, { inventory }: ActionContext):
 }
 
 /** Checks that the discovery service answers, because the new members ask it when they start. */
-async function registryProblems(
-  discovery: PeerDiscovery,
-  context: ActionContext,
-): Promise<readonly string[]> {
-  if (discovery.kind !== 'service') return []
-  const { name, members } = discovery.registry
-  const { signal } = context
-  const answer = await attempt(() =>
-    findServingEndpoint(context.cluster(name), Object.values(members), { signal }),
-  )
-  return 'why' in answer ? [`The registry ${name} does not answer: ${answer.why}`] : []
+async function checkRegistry({ name, members }: Cluster, { cluster, signal }: ActionContext) {
+  const answer = await attempt(() => findServingEndpoint(cluster(name), Object.values(members), { signal }))
+  return 'why' in answer && `The registry ${name} does not answer: ${answer.why}`
 }
 
 async function hasVersion({ binaries }: Cluster, version: string): Promise<boolean> {
@@ -171,77 +147,31 @@ async function hasVersion({ binaries }: Cluster, version: string): Promise<boole
   return names.includes('etcd')
 }
 
-interface Looking {
-  readonly cluster: Cluster
-  readonly asked: Input
-  readonly context: ActionContext
-  readonly host: string
+async function look(host: EtcdHost, asked: Input): Promise<BareHost> {
+  const { name, layout, cluster } = host
+  const member = memberOn(cluster, name)
+  const seen = await attempt(() => seenOn(host, asked, member !== undefined))
+  return { host: name, layout, member, ...('why' in seen ? { unreachable: seen.why } : { seen: seen.value }) }
 }
 
-async function look(looking: Looking): Promise<BareHost> {
-  const { cluster, host } = looking
-  const layout = layoutOn(cluster, host)
-  const member = memberOn(cluster, host)
-  const bare = { host, layout, ...(member !== undefined && { member }) }
-  try {
-    return { ...bare, seen: await seenOn(looking, layout, member !== undefined) }
-  } catch (error) {
-    if (isHostFailure(error)) return { ...bare, unreachable: error.message }
-    throw error
-  }
-}
-
-async function seenOn(
-  { cluster, asked, context, host: name }: Looking,
-  layout: EtcdLayout,
-  isMember: boolean,
-): Promise<Seen> {
-  const host = context.host(name)
-  const { address, clientPort, peerPort, scheme, versionsDir } = layout
-  const versioned = { ...layout, binDir: `${versionsDir ?? layout.binDir}/${asked.version}` }
-  const [facts, staged, dirs, service, ports, clock, answers, pki] = await Promise.all([
-    readHostFacts(host, layout),
-    asked.version === '' || versionsDir === undefined ? undefined : readHostFacts(host, versioned),
-    readDataDirectories(host, layout),
-    serviceSeen(host, layout),
-    probePorts(
-      host,
-      [clientPort, peerPort].map((port) => ({ address, port })),
-    ),
-    measureClockOffset(host),
-    statusOn(cluster, name, context),
-    scheme === 'http' || !isMember
+async function seenOn(host: EtcdHost, asked: Input, isMember: boolean): Promise<Seen> {
+  const { scheme, versionsDir } = host.layout
+  const [target, version, staged, service, answers, pki] = await Promise.all([
+    readTargetHost(host),
+    isMember ? readNextVersion(host) : '',
+    asked.version === '' || versionsDir === undefined
       ? undefined
-      : asked.pkiFrom === ''
-        ? readPkiOnHost(host, asked.pki)
-        : readPkiOnWorker(context.inventory, asked.pkiFrom, name),
+      : readEtcdProgram(host.remote, `${versionsDir}/${asked.version}`),
+    serviceSeen(host),
+    statusOn(host),
+    scheme === 'https' && isMember ? readPki(host, asked) : undefined,
   ])
-  return {
-    facts,
-    service,
-    ports,
-    clock,
-    staged: staged?.etcd === asked.version,
-    ...(dirs.inPlace && { inPlace: dirs.inPlace }),
-    ...(answers && { answers }),
-    ...(pki && { pki }),
-  }
+  return { ...target, version, service, answers, pki, staged: staged?.version === asked.version }
 }
 
-async function serviceSeen(host: RemoteHost, layout: EtcdLayout): Promise<Seen['service']> {
+async function serviceSeen({ remote, layout }: EtcdHost): Promise<Seen['service']> {
   const unit = systemdUnitOf(layout.service)
-  if (unit !== undefined && !(await hasUnit(host, unit))) return 'absent'
-  try {
-    return (await readServiceState(host, layout)) === 'stopped' ? 'stopped' : 'running'
-  } catch (error) {
-    if (!(error instanceof ActionError || error instanceof RefusedError)) throw error
-    return { unknown: error.message }
-  }
-}
-
-/** Returns true if systemd has a unit of this name, masked or not. */
-export async function hasUnit(host: RemoteHost, unit: string): Promise<boolean> {
-  const argv = ['systemctl', 'show', '--property=LoadState', '--', unit]
-  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
-  return stdout.trim() !== 'LoadState=not-found'
+  if (unit !== undefined && !(await hasUnit(remote, unit))) return 'absent'
+  const state = await attempt(() => readServiceState(remote, layout))
+  return 'why' in state ? { unknown: state.why } : state.value === 'stopped' ? 'stopped' : 'running'
 }

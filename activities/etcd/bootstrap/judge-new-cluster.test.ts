@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import { type BareHost, judgeNewCluster, type NewCluster, type Seen } from './judge-new-cluster.ts'
-import { type Answer, no, unknown, yes } from '../../common/answer.ts'
+import type { Answer } from '../../common/answer.ts'
+import type { DataDirectory } from '../host/data-directories.ts'
 import { isUnused, type BootstrapFacts } from './preconditions.ts'
 
 const layout: EtcdLayout = {
@@ -23,6 +24,10 @@ const cluster: Cluster = {
 }
 
 const bare = (over: Partial<Seen> = {}): Seen => ({
+  host: 'h1',
+  layout,
+  dirs: { aside: [] },
+  version: '3.6.16',
   facts: {
     system: 'Linux x86_64',
     etcd: '3.6.16',
@@ -40,7 +45,7 @@ const bare = (over: Partial<Seen> = {}): Seen => ({
 const host = (name: string, over: Partial<Seen> = {}, more: Partial<BareHost> = {}): BareHost => ({
   host: name,
   layout,
-  seen: bare(over),
+  seen: bare({ host: name, layout: more.layout ?? layout, ...over }),
   ...(name !== 'h4' && { member: `m${name.slice(1)}` }),
   ...more,
 })
@@ -53,15 +58,19 @@ const judged = (hosts: readonly BareHost[], over: Partial<NewCluster> = {}) =>
     uploadable: false,
     needsDiscoveryService: false,
     nowMs: 0,
-    pkiOf: (name: string) => `/pki on ${name}`,
     ...over,
   })
+
+const data = (more: Partial<DataDirectory> = {}): Pick<Seen, 'dirs'> => ({
+  dirs: { aside: [], inPlace: { path: '/data', log: '/log', open: 'no', empty: false, ...more } },
+})
+const docker = { ...layout, versionsDir: '/v', service: { manager: 'docker', container: 'etcd' } } as const
 
 /** Judges four hosts. h1 has the given changes, and the others are fine. */
 const withFirst = (over: Partial<Seen>) => judged([host('h1', over), host('h2'), host('h3'), host('h4')])
 
 test('empty hosts can have a new cluster, even with an empty data directory', () => {
-  expect(withFirst({ inPlace: { path: '/data', log: '/log', open: 'no', empty: true } })).toEqual([])
+  expect(withFirst(data({ empty: true }))).toEqual([])
 })
 
 test('a missing systemd unit is no problem', () => {
@@ -71,22 +80,10 @@ test('a missing systemd unit is no problem', () => {
 test.each<[string, readonly string[], RegExp]>([
   [
     'data of a member',
-    withFirst({
-      inPlace: {
-        path: '/data',
-        log: '/log',
-        open: 'no',
-        empty: false,
-        identity: { memberId: 'aa', clusterId: 'cc' },
-      },
-    }),
+    withFirst(data({ identity: { memberId: 'aa', clusterId: 'cc' } })),
     /h1 has data of member aa of cluster cc in \/data/,
   ],
-  [
-    'data on a spare',
-    judged([host('h1'), host('h4', { inPlace: { path: '/data', log: '/log', open: 'no', empty: false } })]),
-    /h4 has something in \/data/,
-  ],
+  ['data on a spare', judged([host('h1'), host('h4', data())]), /h4 has something in \/data/],
   [
     'a member that answers',
     withFirst({ answers: { memberId: 'aa', clusterId: 'cc' }, ports: ['open', 'open'] }),
@@ -122,7 +119,7 @@ test.each<[string, readonly string[], RegExp]>([
   ],
   [
     'another version',
-    withFirst({ facts: { ...bare().facts, etcd: '3.7.3' } }),
+    withFirst({ version: '3.7.3' }),
     /different versions of etcd \(h1 3\.7\.3, h2 3\.6\.16/,
   ],
   [
@@ -137,7 +134,7 @@ test.each<[string, readonly string[], RegExp]>([
   ],
   [
     'certificates that are missing',
-    withFirst({ pki: { missing: ['ca.crt'], texts: {} } }),
+    withFirst({ pki: { where: '/pki on h1', files: new Map() } }),
     /\/pki on h1 lacks ca\.crt/,
   ],
   [
@@ -148,7 +145,18 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'a version that is nowhere',
     judged([host('h1', {}, { layout: { ...layout, versionsDir: '/v' } })], { version: '3.6.1' }),
-    /h1 has no etcd 3\.6\.1, and the inventory has no `binaries` for demo/,
+    /h1 has no etcd 3\.6\.1, and the inventory has no `binaries` directory for demo/,
+  ],
+  ['a data directory that cannot be read', withFirst(data({ unreadable: 'No disk.' })), /^No disk\.$/],
+  [
+    'a container with another version',
+    judged([host('h1', { version: '3.5.35' }, { layout: docker })], { version: '3.6.1', uploadable: true }),
+    /container on h1 runs etcd 3\.5\.35 from its image/,
+  ],
+  [
+    'a static pod',
+    judged([host('h1', {}, { layout: { ...layout, service: { manager: 'static-pod', manifest: '/m' } } })]),
+    /kubeadm creates such a cluster/,
   ],
   [
     'versions that have no place',
@@ -157,7 +165,7 @@ test.each<[string, readonly string[], RegExp]>([
   ],
   [
     'a discovery service that etcd does not know',
-    judged([host('h1', { facts: { ...bare().facts, etcd: '3.5.35' } })], { needsDiscoveryService: true }),
+    judged([host('h1', { version: '3.5.35' })], { needsDiscoveryService: true }),
     /etcd 3\.5\.35 has no discovery by the v3 API/,
   ],
 ])('reports %s', (_what, problems, message) => {
@@ -172,11 +180,15 @@ test('a version that is staged or can be uploaded is no problem', () => {
 
 test.each<[string, Partial<BootstrapFacts>, Answer['is']]>([
   ['nothing is there', {}, 'yes'],
-  ['this run began there', { begun: true, hasData: yes, answersAs: 'aa' }, 'yes'],
-  ['there is data', { hasData: yes }, 'no'],
-  ['a member answers', { answersAs: 'aa' }, 'no'],
-  ['the host cannot be read', { hasData: unknown('no route') }, 'unknown'],
-  ['it cannot be read after this run began there', { begun: true, hasData: unknown('no route') }, 'unknown'],
+  ['this run began there', { begun: true, ...data(), answers: { memberId: 'aa', clusterId: 'cc' } }, 'yes'],
+  ['there is data', data(), 'no'],
+  ['a member answers', { answers: { memberId: 'aa', clusterId: 'cc' } }, 'no'],
+  ['the host cannot be read', data({ unreadable: 'No disk.' }), 'unknown'],
+  [
+    'it cannot be read after this run began there',
+    { begun: true, ...data({ unreadable: 'No disk.' }) },
+    'unknown',
+  ],
 ])('the start, if %s', (_what, over, is) => {
-  expect(isUnused({ host: 'h1', hasData: no(''), begun: false, ...over })).toMatchObject({ is })
+  expect(isUnused({ host: 'h1', dirs: { aside: [] }, ...over })).toMatchObject({ is })
 })

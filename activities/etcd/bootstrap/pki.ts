@@ -1,65 +1,71 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
 import { dirname, join, resolve } from 'node:path'
-import type { Inventory } from '../../../dsl/inventory/inventory.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { forgetJob } from '../../host/ssh/forget-job.ts'
+import { uploadFile } from '../upgrade/upload.ts'
 import { type PkiFile, pkiFiles } from './plan.ts'
+import { type EtcdHost, runScript } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { shellScript } from '../../common/shell-script.ts'
+
+/** The inputs that say where the certificates are. */
+type PkiPlaces = Readonly<Record<'pki' | 'pkiFrom', string>>
 
 /** The certificate files of a member. */
 export interface PkiSeen {
-  readonly missing: readonly PkiFile[]
-  /** Texts of the existing certificates. Keys are never read. */
-  readonly texts: Readonly<Partial<Record<PkiFile, string>>>
+  /** Their directory, for messages. */
+  readonly where: string
+  /** The files that exist, with the text of each certificate. Keys have no text. */
+  readonly files: ReadonlyMap<string, string>
 }
 
-/** Reads the certificates in a directory of a host. */
-export async function readPkiOnHost(host: RemoteHost, directory: string): Promise<PkiSeen> {
-  const { stdout } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', lookScript, 'sh', directory, ...pkiFiles],
-    privileged: true,
+/** Reads the certificates of a member: those to upload, or else those on its host. */
+export async function readPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces): Promise<PkiSeen> {
+  if (pkiFrom === '') {
+    const { stdout } = await askScript(host.remote, lookScript, [pki, ...pkiFiles])
+    const parts = stdout.split('\u0001').slice(1)
+    const files = parts.map(
+      (part) => [part.replace(/\n.*/s, ''), part.slice(part.indexOf('\n') + 1)] as const,
+    )
+    return { where: `${pki} on ${host.name}`, files: new Map(files) }
+  }
+  const files = new Map<string, string>()
+  for (const name of pkiFiles) {
+    const text = await readFile(await findLocalFile(host, pkiFrom, name), 'utf8').catch(() => undefined)
+    if (text !== undefined) files.set(name, name.endsWith('.crt') ? text : '')
+  }
+  return { where: localDirectory(host, pkiFrom), files }
+}
+
+/** Uploads the certificates of a member, and gives them to `owner`. */
+export async function uploadPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces, owner: string): Promise<void> {
+  const { remote, context } = host
+  const staging = `${pki}.quorate-${context.run.key}`
+  for (const name of pkiFiles) {
+    const from = await findLocalFile(host, pkiFrom, name)
+    const sha256 = createHash('sha256')
+      .update(await readFile(from))
+      .digest('hex')
+    const mode = name.endsWith('.key') ? '0600' : '0644'
+    await uploadFile(remote, { from, to: `${staging}/${name}`, sha256, mode, signal: context.signal })
+  }
+  await runScript(host, placeScript, ['pki', staging, pki, owner, context.run.key, ...pkiFiles], {
+    part: 'pki',
   })
-  const parts = stdout.split('\u0001').slice(1)
-  const found = new Map(
-    parts.map((part) => [part.slice(0, part.indexOf('\n')), part.slice(part.indexOf('\n') + 1)]),
-  )
-  return {
-    missing: pkiFiles.filter((name) => !found.has(name)),
-    texts: Object.fromEntries(
-      pkiFiles.filter((name) => isText(name) && found.has(name)).map((name) => [name, found.get(name)]),
-    ),
-  }
+  // A retry for another host uploads the files again, and then has to put them in place again.
+  await forgetJob(remote, jobKey(context, 'pki'))
 }
 
-/**
- * Returns the paths of a member's certificates on the worker's machine: `of` gives the files in the subdirectory of its
- * host. `shared` is the CA certificate for all hosts, for a host without its own. A relative directory starts at the
- * inventory.
- */
-export function localPki({ file }: Inventory, directory: string, host: string) {
-  const root = resolve(dirname(file), directory)
-  return { root, of: (name: PkiFile) => join(root, host, name), shared: join(root, 'ca.crt') }
-}
+/** Returns a host's directory on the worker's machine. A relative path starts at the inventory. */
+const localDirectory = ({ name, context }: EtcdHost, pkiFrom: string): string =>
+  resolve(dirname(context.inventory.file), pkiFrom, name)
 
-/** Reads the certificates for a host in a directory of the worker's machine. */
-export async function readPkiOnWorker(
-  inventory: Inventory,
-  directory: string,
-  host: string,
-): Promise<PkiSeen> {
-  const { of, shared } = localPki(inventory, directory, host)
-  const read = async (name: PkiFile) => {
-    const text = await readFile(of(name), 'utf8').catch(() => undefined)
-    return text ?? (name === 'ca.crt' ? readFile(shared, 'utf8').catch(() => undefined) : undefined)
-  }
-  const all = await Promise.all(pkiFiles.map(async (name) => [name, await read(name)] as const))
-  return {
-    missing: all.flatMap(([name, text]) => (text === undefined ? [name] : [])),
-    texts: Object.fromEntries(all.filter(([name, text]) => isText(name) && text !== undefined)),
-  }
-}
-
-function isText(name: PkiFile): boolean {
-  return name.endsWith('.crt')
+/** Returns the path of a file on the worker's machine. A host without a CA certificate gets the one beside its directory. */
+async function findLocalFile(host: EtcdHost, pkiFrom: string, name: PkiFile): Promise<string> {
+  const own = join(localDirectory(host, pkiFrom), name)
+  const isShared = name === 'ca.crt' && (await stat(own).catch(() => undefined)) === undefined
+  return isShared ? join(dirname(dirname(own)), name) : own
 }
 
 /** Arguments: directory, file names. Prints a line with \x01 and the name for each file, then the text if it is a certificate. */
@@ -71,3 +77,5 @@ for name; do
   case $name in *.crt) cat -- "$directory/$name" ;; esac
 done
 `
+
+const placeScript = shellScript('etcd/bootstrap/place-pki.sh')

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings, settingsFrom } from './plan.ts'
+import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
 
 const layout = (address: string, scheme: EtcdLayout['scheme']): EtcdLayout => ({
   scheme,
@@ -96,12 +96,5 @@ test.each<[string, PeerDiscovery, Record<string, string>]>([
   expect(later).toEqual({
     'snapshot-count': '5000',
     ...Object.fromEntries(flags.map((flag) => [flag, ''])),
-  })
-})
-
-test('settings are flag=value, with or without dashes', () => {
-  expect(settingsFrom(['--a-b=c=d', 'e=', 'nonsense', 'A=b'])).toEqual({
-    settings: { 'a-b': 'c=d', e: '' },
-    wrong: ['nonsense', 'A=b'],
   })
 })

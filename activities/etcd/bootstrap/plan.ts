@@ -39,12 +39,8 @@ export function firstSettings({ discovery, pki, more, cluster }: BootstrapPlan, 
 /** Returns the settings for all later starts. They remove the discovery, which a member with data does not need. Pure. */
 export function laterSettings(plan: BootstrapPlan, host: string): Readonly<Record<string, string>> {
   const first = Object.keys(firstSettings(plan, host)).filter((flag) => flag.startsWith('discovery'))
-  const { scheme } = layoutOn(plan.cluster, host)
-  return {
-    ...tlsSettings(scheme, plan.pki),
-    ...plan.more,
-    ...Object.fromEntries(first.map((flag) => [flag, ''])),
-  }
+  const removed = Object.fromEntries(first.map((flag) => [flag, '']))
+  return { ...firstSettings({ ...plan, discovery: { kind: 'static' } }, host), ...removed }
 }
 
 /** The names of the files in a directory of certificates. */
@@ -96,19 +92,5 @@ function registrySettings(
       'discovery-cert': `${pki}/peer.crt`,
       'discovery-key': `${pki}/peer.key`,
     }),
-  }
-}
-
-/** Parses `flag=value` texts. `wrong` has the texts that are not settings. */
-export function settingsFrom(texts: readonly string[]): {
-  readonly settings: Readonly<Record<string, string>>
-  readonly wrong: readonly string[]
-} {
-  const pairs = texts.map((text) => ({ text, found: /^(?:--)?([a-z][a-z0-9-]*)=(.*)$/s.exec(text) }))
-  return {
-    settings: Object.fromEntries(
-      pairs.flatMap(({ found }) => (found ? [[found[1] ?? '', found[2] ?? '']] : [])),
-    ),
-    wrong: pairs.flatMap(({ text, found }) => (found ? [] : [text])),
   }
 }

@@ -1,51 +1,45 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
-import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { isHostFailure } from '../../common/failure.ts'
+import { allOf, type Answer, no, unknown, yes, unlessProblems } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
-import { onEveryHost, waitForAll } from '../../common/on-every-host.ts'
-import { EtcdError } from '../client/errors.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { serviceManagerRight } from '../service/preconditions.ts'
-import { readDataDirectories, hasData } from '../host/data-directories.ts'
+import { readDataDirectories, hasData, type DataDirectories } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
+import type { Identity } from '../host/wal-head.ts'
 import { findBegunHosts, hasBegun } from './begun.ts'
-import { statusOn } from './status-on.ts'
+import { type EtcdHost, type OnHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
+import { attempt } from '../../common/failure.ts'
 
 type Input = { readonly cluster: string }
 
 /** Returns a precondition that holds if a check holds for the host of each member. */
 export function onMemberHosts(
-  about: Pick<Precondition<Input>, 'name' | 'requires' | 'establishedBy'>,
-  check: (
-    where: { readonly cluster: string; readonly host: string },
-    context: ActionContext,
-  ) => Promise<Answer>,
+  about: Pick<Precondition<Input>, 'name' | 'requires'>,
+  check: (host: EtcdHost) => Promise<Answer>,
 ): Precondition<Input> {
   return {
-    ...about,
+    name: about.name,
+    requires: about.requires,
     inputs: ['cluster'],
-    check: async ({ cluster }, context) =>
-      allOf(
-        await onEveryHost(clusterNamed(context.inventory, cluster), (host) =>
-          check({ cluster, host }, context),
-        ),
-      ),
+    check: async ({ cluster }, context) => allOf(await waitForAll(memberHosts(cluster, context).map(check))),
   }
 }
 
-export const serviceManagersRight = onMemberHosts(
-  { name: serviceManagerRight.name, requires: serviceManagerRight.requires },
-  serviceManagerRight.check,
-)
+/** Makes a precondition for one host into one for the hosts of all members. */
+export const forEveryMember = (precondition: Precondition<OnHost>): Precondition<Input> =>
+  onMemberHosts(precondition, ({ cluster, name, context }) =>
+    precondition.check({ cluster: cluster.name, host: name }, context),
+  )
+
+export const serviceManagersRight = forEveryMember(serviceManagerRight)
 
 export const logsCreatable = onMemberHosts(
   {
     name: 'log-creatable',
     requires: 'No walDir is a mount point or a link, because etcd replaces that directory.',
   },
-  ({ cluster, host }, context) =>
-    canCreateLog(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host)),
+  ({ remote, layout }) => canCreateLog(remote, layout),
 )
 
 export const noClusterYet: Precondition<Input> = {
@@ -56,43 +50,52 @@ export const noClusterYet: Precondition<Input> = {
   establishedBy: ['dir.setAside', 'service.stop'],
   check: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const facts = await Promise.all(Object.keys(cluster.etcd).map((host) => factsOn(cluster, host, context)))
-    return allOf(facts.map(isUnused))
+    const hosts = Object.keys(cluster.etcd).map((host) => etcdHost({ cluster, host }, context))
+    return allOf(await Promise.all(hosts.map(checkUnused)))
   },
 }
 
+async function checkUnused(host: EtcdHost): Promise<Answer> {
+  const seen = await attempt(() =>
+    Promise.all([hasBegun(host), readDataDirectories(host.remote, host.layout), statusOn(host)]),
+  )
+  if ('why' in seen)
+    return unknown(
+      `It is unknown whether ${host.name} has data (${seen.why}). Bring it back, or take it out of the inventory.`,
+    )
+  const [begun, dirs, answers] = seen.value
+  return isUnused({ host: host.name, dirs, begun, answers })
+}
+
+/** Returns the status of the member on a host; `undefined` if none answers. */
+export const statusOn = ({ name, cluster, context }: EtcdHost) =>
+  ifAnswered(context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
+
 export interface BootstrapFacts {
   readonly host: string
-  readonly hasData: Answer
+  readonly dirs: DataDirectories
   /** True if this run has begun to start etcd there. */
-  readonly begun: boolean
-  /** ID of the member that answers there. */
-  readonly answersAs?: string
+  readonly begun?: boolean
+  /** The member that answers the worker on the client port. */
+  readonly answers?: Identity | undefined
 }
 
 /** Tells whether a host allows the start of a new cluster. Pure. */
-export function isUnused({ host, hasData: data, begun, answersAs }: BootstrapFacts): Answer {
-  if (data.is === 'unknown')
-    return unknown(
-      `It is unknown whether ${host} has data (${data.why}). Bring it back, or take it out of the inventory.`,
-    )
+export function isUnused({ host, dirs, begun, answers }: BootstrapFacts): Answer {
+  const data = hasData(dirs, host)
+  if (data.is === 'unknown') return data
   if (begun) return yes
-  if (answersAs !== undefined) return no(`Member ${answersAs} answers on ${host} already.`)
-  return data.is === 'yes' ? no(`${host} has data. Set it aside if it is certain that nobody needs it.`) : yes
-}
-
-async function factsOn(cluster: Cluster, host: string, context: ActionContext): Promise<BootstrapFacts> {
-  try {
-    const [begun, dirs, status] = await Promise.all([
-      hasBegun(context, cluster.name, host),
-      readDataDirectories(context.host(host), layoutOn(cluster, host)),
-      statusOn(cluster, host, context),
-    ])
-    return { host, begun, hasData: hasData(dirs, host), ...(status && { answersAs: status.memberId }) }
-  } catch (error) {
-    if (isHostFailure(error)) return { host, begun: false, hasData: unknown(error.message) }
-    throw error
-  }
+  const { path, identity } = dirs.inPlace ?? {}
+  const whose = identity
+    ? `data of member ${identity.memberId} of cluster ${identity.clusterId}`
+    : 'something'
+  return unlessProblems([
+    answers &&
+      `Member ${answers.memberId} of cluster ${answers.clusterId} answers on ${host}: there is a cluster already. Remove it first.`,
+    data.is === 'yes'
+      ? `${host} has ${whose} in ${path}, which a new cluster would replace. Set it aside if it is certain that nobody needs it.`
+      : undefined,
+  ])
 }
 
 export const neverWritten: Precondition<Input> = {
@@ -100,8 +103,8 @@ export const neverWritten: Precondition<Input> = {
   requires: 'No member that this run started has taken a write.',
   inputs: ['cluster'],
   check: async ({ cluster: name }, context) => {
-    const hosts = await findBegunHosts(clusterNamed(context.inventory, name), context)
-    return allOf(await waitForAll(hosts.map((host) => isUnwritten(name, host, context))))
+    const hosts = await findBegunHosts(name, context)
+    return allOf(await waitForAll(hosts.map((host) => isUnwritten(name, host.name, context))))
   },
 }
 

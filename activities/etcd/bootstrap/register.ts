@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
-import { ActionError } from '../../common/failure.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
 import { findServingEndpoint } from '../client/membership.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const bootstrapRegister = defineAction({
   name: 'etcd.bootstrap.register',
@@ -29,19 +29,13 @@ export const bootstrapRegister = defineAction({
       name: 'token-unused',
       requires: 'The discovery service has a quorum, and does not know the token with another size.',
       inputs: ['registry', 'cluster', 'token'],
-      check: async (asked, context) => {
-        const { key, size, registered } = await readRegistration(asked, context)
-        if (registered === undefined || registered === String(size)) return yes
-        return no(
-          `${asked.registry} has ${key} already, with the size ${registered} instead of ${size}: use a new token for each cluster.`,
-        )
-      },
+      check: unlessRefused(planRegistration),
     },
   ],
   run: async (asked, context) => {
-    const { endpoint, key, size, registered } = await readRegistration(asked, context)
+    const { endpoint, key, size, isRegistered } = await planRegistration(asked, context)
     const options = { signal: context.signal }
-    if (registered === undefined) await endpoint.put(Buffer.from(key), Buffer.from(String(size)), options)
+    if (!isRegistered) await endpoint.put(Buffer.from(key), Buffer.from(String(size)), options)
     const after = await endpoint.key(Buffer.from(key), 0, options)
     if (after === undefined)
       throw new ActionError(`${key} was written to ${asked.registry}, but cannot be read.`)
@@ -49,7 +43,7 @@ export const bootstrapRegister = defineAction({
   },
 })
 
-async function readRegistration(
+async function planRegistration(
   { registry, cluster, token }: Readonly<Record<'registry' | 'cluster' | 'token', string>>,
   context: ActionContext,
 ) {
@@ -59,5 +53,11 @@ async function readRegistration(
   const endpoint = await findServingEndpoint(context.cluster(registry), Object.values(members), options)
   const key = `/_etcd/registry/${token}/_config/size`
   const existing = await endpoint.key(Buffer.from(key), 0, options)
-  return { endpoint, key, size, registered: existing && Buffer.from(existing.value).toString() }
+  const registered = existing && Buffer.from(existing.value).toString()
+  if (registered !== undefined && registered !== String(size))
+    throw new RefusedError(
+      `${registry} has ${key} already, with the size ${registered} instead of ${size}: use a new token for each cluster.`,
+      { precondition: 'token-unused' },
+    )
+  return { endpoint, key, size, isRegistered: registered !== undefined }
 }

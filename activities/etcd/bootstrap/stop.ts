@@ -1,20 +1,18 @@
 import { z } from 'zod'
 import { memberStopped } from '../../../dsl/inventory/cluster-model.ts'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { setAsideWords } from '../../host/files/names.ts'
 import { setAsideScript } from '../host/scripts.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { movable } from '../data/preconditions.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { findBegunHosts, begunMark } from './begun.ts'
-import { neverWritten, onMemberHosts, serviceManagersRight } from './preconditions.ts'
+import { forEveryMember, neverWritten, serviceManagersRight } from './preconditions.ts'
+import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 
 export const bootstrapStop = defineAction({
   name: 'etcd.bootstrap.stop',
@@ -28,38 +26,28 @@ export const bootstrapStop = defineAction({
   }),
   example: { cluster: 'demo' },
   timeoutMs: 240_000,
-  preconditions: [
-    neverWritten,
-    serviceManagersRight,
-    onMemberHosts({ name: movable.name, requires: movable.requires }, movable.check),
-  ],
+  preconditions: [neverWritten, serviceManagersRight, forEveryMember(movable)],
   predict: (_asked, model) => model.members.reduce((next, { host }) => memberStopped(next, host), model),
-  run: async ({ cluster: name }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
+  run: async ({ cluster }, context) => {
     const hosts = await findBegunHosts(cluster, context)
-    const paths = await waitForAll(
-      hosts.map(async (host) => [host, await takeBack(cluster, host, context)] as const),
-    )
+    const paths = await waitForAll(hosts.map(async (host) => [host.name, await takeBack(host)] as const))
     return { setAside: Object.fromEntries(paths) }
   },
 })
 
-async function takeBack(cluster: Cluster, name: string, context: ActionContext): Promise<string> {
-  const host = context.host(name)
-  const layout = layoutOn(cluster, name)
+async function takeBack(host: EtcdHost): Promise<string> {
+  const { name, remote, layout, context } = host
   const { stop, disable } = serviceManager(layout.service)
   const signal = { signal: context.signal }
-  await host.job(jobKey(context, 'stop'), { argv: stop }, signal)
-  const running = whyNotStopped(await readServiceFacts(host, layout))
+  await remote.job(jobKey(context, 'stop'), { argv: stop }, signal)
+  const running = whyNotStopped(await readServiceFacts(remote, layout))
   if (running !== '')
     throw new ActionError(
       `etcd on ${name} was stopped, but ${running}. Find out what runs there and stop it, then retry.`,
     )
-  await host.job(jobKey(context, 'fence'), { argv: disable }, signal)
-  const words = [begunMark(host, cluster.name, context), ...setAsideWords(layout, context.run, '')]
-  const argv = ['sh', '-c', asideScript, 'aside', setAsideScript, ...words]
-  const { stdout } = await host.job(jobKey(context, 'aside'), { argv }, signal)
-  return stdout.trim()
+  await remote.job(jobKey(context, 'fence'), { argv: disable }, signal)
+  const words = ['aside', setAsideScript, begunMark(host), ...setAsideWords(layout, context.run, '')]
+  return (await runScript(host, asideScript, words, { part: 'aside' })).stdout.trim()
 }
 
 /** Arguments: `setAsideScript`, the file of `begunMark`, the arguments of `setAsideScript`. Skips an empty data directory. */

@@ -1,20 +1,18 @@
 import { z } from 'zod'
-import { defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
-import { hasUnit } from './check.ts'
-import { onEveryHost } from '../../common/on-every-host.ts'
+import { defineAction, type ActionContext } from '../../engine/action/action.ts'
+import { newCluster } from './inputs.ts'
 import { yes } from '../../common/answer.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
 import { onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { memberHosts, runScript } from '../host/etcd-host.ts'
+import { succeeds } from '../host/ask.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
 
 /** The directory for units of the administrator. Source: systemd.unit(5), "Unit File Load Path". */
 const directory = '/etc/systemd/system'
-
-const input = { cluster: z.string().describe('The cluster to create') }
 
 export const bootstrapUnit = defineAction({
   name: 'etcd.bootstrap.unit',
@@ -22,8 +20,7 @@ export const bootstrapUnit = defineAction({
   doc: "Installs a systemd unit for etcd on every member's host that uses systemd and has no unit of that name. The unit restarts etcd after a failure and confines it to what it needs. Does not change an existing unit.",
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({
-    ...input,
+  input: newCluster.extend({
     users: z.record(z.string(), z.string()).describe('The user that etcd runs as, by host').default({}),
   }),
   output: z.strictObject({ installedOn: z.array(z.string()).describe('Hosts that got the unit') }),
@@ -34,33 +31,23 @@ export const bootstrapUnit = defineAction({
         name: 'unit-writable',
         requires: `A host with systemd has the unit, or ${directory} can be written.`,
       },
-      async ({ cluster, host }, context) => {
-        const unit = systemdUnitOf(layoutOn(clusterNamed(context.inventory, cluster), host).service)
-        if (unit === undefined || (await hasUnit(context.host(host), unit))) return yes
-        return checkHostNeeds(context.host(host), { programs: ['systemctl'], writable: [directory] })
+      async ({ remote, layout }) => {
+        const unit = systemdUnitOf(layout.service)
+        if (unit === undefined || (await hasUnit(remote, unit))) return yes
+        return checkHostNeeds(remote, { programs: ['systemctl'], writable: [directory] })
       },
     ),
   ],
-  run: async ({ cluster: name, users }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const installed = await onEveryHost(cluster, async (host) => {
-      const layout = layoutOn(cluster, host)
-      const unit = systemdUnitOf(layout.service)
-      if (unit === undefined) return []
-      const remote = context.host(host)
-      const mark = `${directory}/${unit}.quorate-${context.run.key}`
-      const argv = ['test', '-e', mark]
-      const own = (await remote.exec({ reads: true, argv, privileged: true })).code === 0
-      if (!own && (await hasUnit(remote, unit))) return []
-      const text = unitText({ cluster: name, layout, user: users[host] || 'etcd' })
-      const words = [`${directory}/${unit}`, mark]
-      await remote.job(
-        jobKey(context),
-        { argv: ['sh', '-c', installScript, 'unit', ...words], stdin: text },
-        { signal: context.signal },
-      )
-      return [host]
-    })
+  run: async ({ cluster, users }, context) => {
+    const installed = await waitForAll(
+      unitsOf(cluster, context).map(async ({ host, unit, path, mark }) => {
+        const { name, remote, layout } = host
+        if (!(await succeeds(remote, 'test', '-e', mark)) && (await hasUnit(remote, unit))) return []
+        const stdin = unitText({ cluster, layout, user: users[name] || 'etcd' })
+        await runScript(host, installScript, ['unit', path, mark], { stdin })
+        return [name]
+      }),
+    )
     return { installedOn: installed.flat() }
   },
 })
@@ -71,24 +58,38 @@ export const bootstrapUnitRemove = defineAction({
   doc: 'Reverts etcd.bootstrap.unit: removes the units for etcd that this run installed, and no others.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject(input),
+  input: newCluster,
   output: z.strictObject({ done: z.boolean().describe('Always true') }),
   example: { cluster: 'demo' },
-  run: async ({ cluster: name }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    await onEveryHost(cluster, async (host) => {
-      const unit = systemdUnitOf(layoutOn(cluster, host).service)
-      if (unit === undefined) return
-      const path = `${directory}/${unit}`
-      const words = [path, `${path}.quorate-${context.run.key}`, unit]
-      const argv = ['sh', '-c', removeScript, 'unit', ...words]
-      await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
-    })
+  run: async ({ cluster }, context) => {
+    await waitForAll(
+      unitsOf(cluster, context).map(({ host, unit, path, mark }) =>
+        runScript(host, removeScript, ['unit', path, mark, unit]),
+      ),
+    )
     return { done: true }
   },
 })
 
-/** Arguments: path of the unit, mark. The mark is a file that shows that this run installed the unit. */
+/** Returns the units of the members that use systemd. `mark` is a file that shows that this run installed the unit. */
+function unitsOf(cluster: string, context: ActionContext) {
+  return memberHosts(cluster, context).flatMap((host) => {
+    const unit = systemdUnitOf(host.layout.service)
+    const path = `${directory}/${unit}`
+    return unit === undefined ? [] : [{ host, unit, path, mark: `${path}.quorate-${context.run.key}` }]
+  })
+}
+
+/** Returns true if systemd has a unit of this name, masked or not. */
+export const hasUnit = async (host: RemoteHost, unit: string): Promise<boolean> =>
+  (await readUnitProperty(host, unit, 'LoadState')) !== 'not-found'
+
+export async function readUnitProperty(host: RemoteHost, unit: string, name: string): Promise<string> {
+  const argv = ['systemctl', 'show', `--property=${name}`, '--', unit]
+  return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim().replace(`${name}=`, '')
+}
+
+/** Arguments: path of the unit, mark. */
 const installScript = String.raw`
 : >"$2" && cat >"$1.quorate-new" && chmod 0644 "$1.quorate-new" && mv "$1.quorate-new" "$1" && systemctl daemon-reload
 `

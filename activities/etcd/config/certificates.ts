@@ -5,6 +5,8 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { sideOf } from './member-urls.ts'
 import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } from './model-settings.ts'
+import { askScript } from '../host/ask.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /** Settings by flag. */
 type Settings = ReadonlyMap<string, string>
@@ -44,24 +46,15 @@ export async function checkCertificateFiles(
     client: await workersAuthority(cluster),
     peer: await fileAuthority(there, model.settings?.get('peer-trusted-ca-file')),
   }
-  const sides = (['client', 'peer'] as const)
-    .filter((side) => secured[side])
-    .map((side) =>
-      sideObstacles({
-        side,
-        host: here,
-        address: sideOf(to.layout, `${side}Port`).address,
-        settings,
-        authority: trusted[side],
-      }),
-    )
-  const trust = peerTrust(
-    here,
-    secured.peer ? settings.get('peer-trusted-ca-file') : undefined,
-    there,
-    model.settings?.get('peer-cert-file'),
-  )
-  return (await Promise.all([...sides, trust])).flat()
+  const check = (side: Side['side']) => {
+    const { address } = sideOf(to.layout, `${side}Port`)
+    return secured[side]
+      ? sideObstacles({ side, host: here, address, settings, authority: trusted[side] })
+      : []
+  }
+  const peerCa = secured.peer ? settings.get('peer-trusted-ca-file') : undefined
+  const trust = peerTrust(here, peerCa, there, model.settings?.get('peer-cert-file'))
+  return (await Promise.all([check('client'), check('peer'), trust])).flat()
 }
 
 /** Checks that the host would trust its peers. The certificate of the model stands for all of them. */
@@ -131,11 +124,7 @@ export async function findExistingFiles(
 ): Promise<ReadonlySet<string>> {
   if (paths.length === 0) return new Set()
   const script = 'for path; do [ ! -e "$path" ] || printf "%s\\n" "$path"; done'
-  const { stdout } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', script, 'sh', ...paths],
-    privileged: true,
-  })
+  const { stdout } = await askScript(host, script, paths)
   return new Set(stdout.split('\n').filter(Boolean))
 }
 
@@ -172,40 +161,30 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
   const missing = Object.entries(files).filter(([, path]) => !there.has(path))
   const pem = await readTextOnHost(host, certFile)
   const where = `${certFile} on ${host.name}`
-  const keyed = missing.length > 0 || pem === undefined || (await keyFits(host, certFile, keyFile))
-  return [
-    ...missing.map(
+  const ownAuthority = async () => ({
+    where: 'its own authority',
+    pem: (caFile && (await readTextOnHost(host, caFile))) || (pem ?? ''),
+  })
+  const isComplete = missing.length === 0 && pem !== undefined
+  return problemsOf(
+    missing.map(
       ([flag, path]) => `${host.name} has no file ${path}, which etcd there needs (${flag}). Create it.`,
     ),
-    ...(pem === undefined
-      ? []
-      : certificateProblems({
-          where,
-          pem,
-          address,
-          nowMs: Date.now(),
-          authority: authority ?? {
-            where: 'its own authority',
-            pem: (caFile && (await readTextOnHost(host, caFile))) || pem,
-          },
-        })),
-    ...(keyed ? [] : [`${keyFile} on ${host.name} is not the key of ${certFile}. Replace one of them.`]),
-  ]
+    pem !== undefined &&
+      certificateProblems({
+        where,
+        pem,
+        address,
+        nowMs: Date.now(),
+        authority: authority ?? (await ownAuthority()),
+      }),
+    isComplete &&
+      (await askScript(host, keyScript, [certFile, keyFile])).code === 3 &&
+      `${keyFile} on ${host.name} is not the key of ${certFile}. Replace one of them.`,
+  )
 }
 
-/**
- * Compares key and certificate on the host, so that the key does not leave it. Returns true if openssl is missing
- * there.
- */
-async function keyFits(host: RemoteHost, certFile: string, keyFile: string): Promise<boolean> {
-  const { code } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', keyScript, 'sh', certFile, keyFile],
-    privileged: true,
-  })
-  return code !== 3
-}
-
+/** Compares key and certificate on the host, so that the key does not leave it. Exits with 3 if they differ. */
 const keyScript = String.raw`
 command -v openssl >/dev/null 2>&1 || exit 0
 cert=$(SSL_CERT_FILE=/dev/null openssl x509 -in "$1" -noout -pubkey 2>/dev/null) && key=$(openssl pkey -in "$2" -pubout 2>/dev/null </dev/null) || exit 0

@@ -18,6 +18,7 @@ import { unitSettings } from '../settings/unit-settings.ts'
 import { withYamlSettings, yamlSettings } from '../settings/yaml-settings.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
 import { serviceManager } from '../managers/manager.ts'
+import { askScript } from '../host/ask.ts'
 
 /**
  * The format of a configuration. A file of variables is `sourced` if a shell reads it instead of systemd. In every
@@ -35,8 +36,7 @@ export async function readConfig(
   { config }: Pick<EtcdLayout, 'config'>,
 ): Promise<string | undefined> {
   const script = config.format === 'manifest' ? readNext : '[ -e "$1" ] || exit 44; cat -- "$1"'
-  const argv = ['sh', '-c', script, 'sh', config.path]
-  const { code, stdout, stderr } = await host.exec({ reads: true, argv, privileged: true })
+  const { code, stdout, stderr } = await askScript(host, script, [config.path])
   if (code === 44) return undefined
   if (code !== 0) throw new ActionError(`${config.path} on ${host.name} could not be read: ${stderr.trim()}.`)
   return stdout
@@ -67,6 +67,16 @@ export function settingsFound(
   if (format === 'manifest' || isManifest(text)) return podSettings(text)
   if (format === 'yaml') return yamlSettings(text)
   return settingsOf(format === 'unit' ? unitSettings(text, specifiers) : readers[format](text))
+}
+
+/** Returns the settings in a text, or `undefined` if it does not start etcd or cannot be read. */
+export function attemptSettings(format: Format, text: string): ReadonlyMap<string, Found> | undefined {
+  try {
+    return settingsFound(format, text)
+  } catch (error) {
+    if (error instanceof ActionError) return undefined
+    throw error
+  }
 }
 
 /**

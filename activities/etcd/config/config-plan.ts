@@ -1,16 +1,15 @@
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { setElsewhere } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound, settingsIn, withSettings } from './config-file.ts'
 import { movedUrls } from './listen-urls.ts'
 import { hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 import { initialClusterText, memberSettings } from './member-settings.ts'
-import { movedMemberUrls, urlsIn } from './member-urls.ts'
+import { movedMemberUrls } from './member-urls.ts'
 import { readTlsSettings } from './certificates.ts'
-import { carriedOver, isTlsPath, type Named, usesTls } from './model-settings.ts'
+import { carriedOver, isTlsPath, usesTls } from './model-settings.ts'
 import { type Mounts, readMounts, pathSeen, refuseUnknownMounts, findTlsPaths } from './mounts.ts'
 import { readOwnAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
@@ -18,6 +17,9 @@ import { readRunningSettings } from './running-etcd.ts'
 import { readServiceSettings, withServiceTls } from './service-settings.ts'
 import type { Found, SettingChanges } from '../settings/settings-text.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
+import type { Changes } from '../settings/changes.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { urlsIn } from '../settings/urls.ts'
 
 /** The input of `etcd.config.write`. */
 export interface ConfigAsked {
@@ -36,12 +38,11 @@ export interface ConfigAsked {
  * nothing.
  */
 export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: ActionContext) {
-  const to = { name: asked.host, layout: layoutOn(cluster, asked.host) }
-  const from = asked.from ? { name: asked.from, layout: layoutOn(cluster, asked.from) } : undefined
-  const here = context.host(to.name)
+  const to = etcdHost({ cluster, host: asked.host }, context)
+  const here = to.remote
   const [before, model, bind, mounts] = await Promise.all([
     readConfig(here, to.layout),
-    from && modelOn(context.host(from.name), from),
+    asked.from ? readModel(etcdHost({ cluster, host: asked.from }, context)) : undefined,
     readOwnAddresses(here, to.layout.address),
     readMounts(here, to.layout),
   ])
@@ -49,14 +50,10 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
   const format = formatOf(to.layout, start.text)
   const own = naming(here, to.layout, () => settingsIn(format, start.text))
   const source = start.of ?? to
-  if (mounts === undefined)
-    await refuseUnknownMounts({ host: context.host(source.name), layout: source.layout, settings: own })
+  if (mounts === undefined) await refuseUnknownMounts(source, own)
   const whole = before === undefined
   const copied = model
-    ? await fromModel(
-        { own: await withServiceTls(here, to.layout, own), model, to, bind, mounts, whole },
-        context,
-      )
+    ? await fromModel({ own: await withServiceTls(here, to.layout, own), model, to, bind, mounts, whole })
     : {}
   const settings = asChanges(asked.settings)
   const current = whole && model ? model.settings : own
@@ -78,49 +75,39 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
     token: asked.token || model?.settings.get('initial-cluster-token') || undefined,
   })
   const changes = { ...copied, ...owned, ...settings }
-  return {
-    text: await editConfigText(here, to.layout, { ...start, ...afterStop(context) }, changes),
-    format,
-    before,
-  }
+  return { text: await editConfigText(to, { ...start, ...afterStop(to) }, changes), format, before }
 }
 
 /** A recovery stops etcd before it changes settings, so the flags of the present process do not count. */
-const afterStop = ({ quorum }: ActionContext) => ({ stopped: quorum === 'lost' })
+const afterStop = ({ context }: EtcdHost) => ({ stopped: context.quorum === 'lost' })
 
 export const discovers = ({ settings }: Pick<ConfigAsked, 'settings'>): boolean =>
   Object.entries(settings).some(([flag, value]) => flag.startsWith('discovery') && value !== '')
 
 /** Returns a host's file before and after a change of settings, and the settings before. Changes nothing. */
-export async function planSettings(
-  cluster: Cluster,
-  { host: name, settings }: Pick<ConfigAsked, 'host' | 'settings'>,
-  context: ActionContext,
-) {
-  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
-  const former = await readConfig(host, layout)
+export async function planSettings(host: EtcdHost, settings: Changes) {
+  const { name, remote, layout } = host
+  const former = await readConfig(remote, layout)
   if (former === undefined)
-    throw new RefusedError(
+    throw notEditable(
       `There is no configuration ${layout.config.path} on ${name}. Correct config.path in the inventory.`,
-      { precondition: 'config-editable' },
     )
-  const known = naming(host, layout, () => settingsIn(formatOf(layout, former), former))
-  const text = await editConfigText(
-    host,
-    layout,
-    { text: former, ...afterStop(context) },
-    asChanges(settings),
-  )
-  return { layout, former, known, text }
+  const known = naming(remote, layout, () => settingsIn(formatOf(layout, former), former))
+  return {
+    former,
+    known,
+    text: await editConfigText(host, { text: former, ...afterStop(host) }, asChanges(settings)),
+  }
 }
+
+const notEditable = (why: string) => new RefusedError(why, { precondition: 'config-editable' })
 
 /**
  * Changes settings in a host's text. Skips those that another place on the host already sets to the same value. Throws
  * `RefusedError` if another place sets a different value and etcd would refuse to start with both.
  */
 export async function editConfigText(
-  host: RemoteHost,
-  layout: EtcdLayout,
+  { remote: host, layout }: EtcdHost,
   { text, of, stopped }: Start,
   changes: SettingChanges,
 ): Promise<string> {
@@ -133,9 +120,8 @@ export async function editConfigText(
   const way = format === 'yaml' ? 'file' : /^(unit|script|manifest)$/.test(format) ? 'flag' : 'variable'
   const { same, other } = setElsewhere(changes, way, read, new Map([...service, ...(running ?? [])]))
   if (other.length > 0)
-    throw new RefusedError(
+    throw notEditable(
       `etcd on ${host.name} already gets ${other.join(', ')} ${way === 'flag' ? 'as a variable' : 'on its command line'}, and refuses to start if ${layout.config.path} sets that too. Remove it there, so that only ${layout.config.path} sets it.`,
-      { precondition: 'config-editable' },
     )
   const without = Object.fromEntries(same.map((flag) => [flag, null]))
   return naming(host, layout, () => withSettings(format, text, { ...changes, ...without }))
@@ -151,14 +137,14 @@ export function asChanges(settings: Readonly<Record<string, string>>): SettingCh
 interface Model {
   readonly text: string
   readonly settings: ReadonlyMap<string, string>
-  readonly of: Named
+  readonly of: EtcdHost
 }
 
-async function modelOn(host: RemoteHost, of: Named): Promise<Model> {
-  const { config } = of.layout
+async function readModel(of: EtcdHost): Promise<Model> {
+  const host = of.remote
   const text = await readConfig(host, of.layout)
   if (text === undefined)
-    throw new ActionError(`${of.name} has no configuration ${config.path} to start from.`)
+    throw new ActionError(`${of.name} has no configuration ${of.layout.config.path} to start from.`)
   const written = naming(host, of.layout, () => settingsIn(formatOf(of.layout, text), text))
   return { text, of, settings: await withServiceTls(host, of.layout, written) }
 }
@@ -166,7 +152,7 @@ async function modelOn(host: RemoteHost, of: Named): Promise<Model> {
 interface Start {
   readonly text: string
   /** The host of the text, if it is not the one to write on. */
-  readonly of?: Named
+  readonly of?: EtcdHost
   /** True if the etcd that runs there now is stopped first. */
   readonly stopped?: boolean
 }
@@ -174,27 +160,23 @@ interface Start {
 /**
  * Returns the text to start from: the host's own file, the model's file if it has the same format, or an empty text.
  */
-function startingText(own: string | undefined, { name, layout }: Named, model: Model | undefined): Start {
+function startingText(own: string | undefined, { name, layout }: EtcdHost, model: Model | undefined): Start {
   const { format, path } = layout.config
   if (own !== undefined)
     return {
       text: format === 'manifest' && model && isManifest(model.text) ? withImageOf(own, model.text) : own,
     }
   if (format !== 'manifest' && model && isManifest(model.text))
-    throw new RefusedError(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`, {
-      precondition: 'config-editable',
-    })
+    throw notEditable(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`)
   if (format !== 'manifest' && path.startsWith(kubeletFolder))
-    throw new RefusedError(
+    throw notEditable(
       `${path} on ${name} is in the directory from which the kubelet starts static pods. Name another path as config in the inventory.`,
-      { precondition: 'config-editable' },
     )
   if (model && model.of.layout.config.format === format) return { text: model.text, of: model.of }
   if (format === 'environment' || format === 'yaml') return { text: '', ...(model && { of: model.of }) }
   const kind = { unit: 'systemd unit', script: 'start script', manifest: 'manifest' }[format]
-  throw new RefusedError(
+  throw notEditable(
     `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to start from. Create one that starts etcd.`,
-    { precondition: 'config-editable' },
   )
 }
 
@@ -204,7 +186,7 @@ const kubeletFolder = '/etc/kubernetes/manifests/'
 interface Copying {
   readonly own: ReadonlyMap<string, string>
   readonly model: Model
-  readonly to: Named
+  readonly to: EtcdHost
   /** The IP addresses to listen on, if the inventory names the host by a DNS name. */
   readonly bind: readonly string[]
   readonly mounts: Mounts | undefined
@@ -213,12 +195,10 @@ interface Copying {
 }
 
 /** Returns the model's settings that the host lacks, with the paths and addresses of the host. */
-async function fromModel(copying: Copying, context: ActionContext): Promise<SettingChanges> {
+async function fromModel(copying: Copying): Promise<SettingChanges> {
   const { own, model, to, bind, whole } = copying
   const copied = [...(whole ? model.settings : carriedOver(own, model.settings, to.layout))]
-  const tls = usesTls(to.layout, model.settings)
-    ? await tlsFromModel(copying, context)
-    : new Map<string, string>()
+  const tls = usesTls(to.layout, model.settings) ? await tlsFromModel(copying) : new Map<string, string>()
   return Object.fromEntries(
     copied.map(([flag, value]) => {
       const path = tls.get(flag)
@@ -231,14 +211,13 @@ async function fromModel(copying: Copying, context: ActionContext): Promise<Sett
 }
 
 /** Searches the files by their paths on the host. Returns the paths that etcd sees, which differ in a container. */
-async function tlsFromModel({ own, model, to, mounts, whole }: Copying, context: ActionContext) {
+async function tlsFromModel({ own, model, to, mounts, whole }: Copying) {
   const from = model.of
-  const here = context.host(to.name)
   const [ownFiles, modelFiles] = await Promise.all([
-    whole ? undefined : findTlsPaths(here, to.layout, own),
-    findTlsPaths(context.host(from.name), from.layout, model.settings),
+    whole ? undefined : findTlsPaths(to.remote, to.layout, own),
+    findTlsPaths(from.remote, from.layout, model.settings),
   ])
-  const settings = await readTlsSettings(here, { own: ownFiles, model: modelFiles, from, to })
+  const settings = await readTlsSettings(to.remote, { own: ownFiles, model: modelFiles, from, to })
   return new Map(
     [...settings].map(([flag, value]) => [flag, isTlsPath(flag) ? pathSeen(mounts, value) : value]),
   )

@@ -1,10 +1,7 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { makeCertificates, findMissingCertificates } from './pod-certificates.ts'
-import { type PodHost, restoreManifest, writeManifest } from './manifest-write.ts'
+import { restoreManifest, writeManifest } from './manifest-write.ts'
 import { settingsIn } from './config-file.ts'
 import { planConfig, planSettings } from './config-plan.ts'
 import {
@@ -14,6 +11,7 @@ import {
   settingsChangeable,
 } from './preconditions.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
 
 const written = z.strictObject({
   path: z.string().describe('The file'),
@@ -52,14 +50,16 @@ export const configWrite = defineAction({
   example: { cluster: 'demo', member: 'etcd-1', from: 'host-1', host: 'host-4' },
   preconditions: [initialClusterGiven, configWritable, memberConfigurable],
   run: async (asked, context) => {
-    const cluster = clusterNamed(context.inventory, asked.cluster)
-    const { text, format, before } = await planConfig(cluster, asked, context)
-    const layout = layoutOn(cluster, asked.host)
-    const hostNamed = (name: string) => context.host(name)
-    const settings = settingsIn(format, text)
-    const missing = await findMissingCertificates(cluster, asked.host, settings, hostNamed)
-    if (missing) await makeCertificates(missing, cluster, hostNamed)
-    return write(context, { host: asked.host, layout }, text, before)
+    const host = etcdHost(asked, context)
+    const { text, format, before } = await planConfig(host.cluster, asked, context)
+    const missing = await findMissingCertificates(
+      host.cluster,
+      host.name,
+      settingsIn(format, text),
+      context.host,
+    )
+    if (missing) await makeCertificates(host, missing)
+    return write(host, text, before)
   },
 })
 
@@ -69,11 +69,7 @@ export const configSet = defineAction({
   doc: 'Changes some settings in the configuration of etcd on a host and keeps all others. etcd uses them from its next start on. Keeps a copy of the former file for etcd.config.restore.',
   effect: 'change',
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host to write on'),
-    settings,
-  }),
+  input: onHostInput.extend({ settings }),
   output: written.extend({
     before: z
       .record(z.string(), z.string())
@@ -82,11 +78,10 @@ export const configSet = defineAction({
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
   preconditions: [configWritable, settingsChangeable],
   run: async (asked, context) => {
-    const cluster = clusterNamed(context.inventory, asked.cluster)
-    const { layout, former, known, text } = await planSettings(cluster, asked, context)
+    const host = etcdHost(asked, context)
+    const { former, known, text } = await planSettings(host, asked.settings)
     const before = [...known].filter(([flag]) => flag in asked.settings)
-    const place = { host: asked.host, layout }
-    return { ...(await write(context, place, text, former)), before: Object.fromEntries(before) }
+    return { ...(await write(host, text, former)), before: Object.fromEntries(before) }
   },
 })
 
@@ -96,39 +91,27 @@ export const configRestore = defineAction({
   doc: 'Restores the configuration file that was on the host before this run changed it, or removes the file if there was none. Does nothing if this run did not change it.',
   effect: 'change',
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host on which this run wrote the file'),
-  }),
+  input: onHostInput,
   output: z.strictObject({ path: z.string().describe('The file') }),
   example: { cluster: 'demo', host: 'host-4' },
-  run: async ({ cluster, host }, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-    if (layout.config.format === 'manifest') await restoreManifest(context, { host, layout })
-    else await runScript(context, { host, layout }, { script: restoreScript })
-    return { path: layout.config.path }
+  run: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    if (host.layout.config.format === 'manifest') await restoreManifest(host)
+    else await runScript(host, restoreScript, wordsFor(host))
+    return { path: host.layout.config.path }
   },
 })
 
-async function write(context: ActionContext, place: PodHost, text: string, before: string | undefined) {
-  if (place.layout.config.format === 'manifest') await writeManifest(context, place, { text, before })
-  else await runScript(context, place, { script: writeScript, stdin: text })
-  return { path: place.layout.config.path, changed: text !== before }
+async function write(host: EtcdHost, text: string, before: string | undefined) {
+  if (host.layout.config.format === 'manifest') await writeManifest(host, { text, before })
+  else await runScript(host, writeScript, wordsFor(host), { stdin: text })
+  return { path: host.layout.config.path, changed: text !== before }
 }
 
-/**
- * Runs a script with three arguments: the file, its copy for this run, and a command that makes systemd reload its
- * units.
- */
-async function runScript(
-  context: ActionContext,
-  { host, layout: { config } }: PodHost,
-  { script, ...input }: { readonly script: string; readonly stdin?: string },
-): Promise<void> {
-  const copy = `${config.path}.quorate-${context.run.key}`
+/** Returns the arguments of both scripts: the file, its copy for this run, and a command that makes systemd reload its units. */
+function wordsFor({ layout: { config }, context }: EtcdHost): readonly string[] {
   const reload = config.format === 'unit' ? ['systemctl', 'daemon-reload'] : []
-  const argv = ['sh', '-c', script, 'config', config.path, copy, ...reload]
-  await context.host(host).job(jobKey(context), { argv, ...input }, { signal: context.signal })
+  return ['config', config.path, `${config.path}.quorate-${context.run.key}`, ...reload]
 }
 
 const writeScript = shellScript('etcd/config/write-config.sh')

@@ -1,7 +1,8 @@
 import { isIP } from 'node:net'
-import { bracketed, comparable, isLoopback } from '../../../dsl/util/address.ts'
+import { comparable, isLoopback } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { sideOf } from './member-urls.ts'
+import { type Url, isEverywhere, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
 
 /** The host that listen URLs come from, and the host that they are for. */
 export interface Moved {
@@ -23,32 +24,26 @@ export function listenUrls(current: string, move: Moved, port: 'clientPort' | 'p
     to: { ...move.to, scheme },
   })
   const moved = { ...move, to: sideOf(move.to, port) }
-  const own = bound(moved).map((host) => `${moved.to.scheme}://${host}:${moved.to[port]}`)
-  const served = urls.some((url) => {
-    const { host, port: at } = partsOf(url)
-    const there =
-      isEverywhere(host) || bound(moved).includes(host) || (isIP(moved.to.address) === 0 && !isLoopback(host))
-    return there && at === String(moved.to[port])
-  })
-  return unshared(served ? urls : [...own, ...urls]).join(',')
+  const { address, [port]: at } = moved.to
+  const own = bound(moved)
+  const serves = (url: Url) =>
+    isEverywhere(url.address) ||
+    own.includes(url.address) ||
+    (isIP(address) === 0 && !isLoopback(url.address))
+  const added = parsed(urls).some((url) => url.port === at && serves(url)) ? [] : own
+  return unshared([...added.map((each) => urlText({ scheme, address: each, port: at })), ...urls]).join(',')
 }
 
 /** Converts the listen URLs for peers, so that each advertised URL has a listener with its port and scheme. */
 export function peerListenUrls(current: string, moved: Moved, advertised: readonly string[]): string {
-  const wanted = advertised.map(partsOf).filter(({ port }) => port !== undefined)
-  const urls = listenUrls(current, moved, 'peerPort')
-    .split(',')
-    .map((url) => {
-      const { scheme, port } = partsOf(url)
-      const schemes = wanted.filter((each) => each.port === port).map((each) => each.scheme)
-      return schemes.length === 0 || schemes.includes(scheme)
-        ? url
-        : url.replace(scheme, schemes[0] ?? scheme)
-    })
-  const missing = wanted.filter(({ port }) => urls.every((url) => partsOf(url).port !== port))
-  const added = missing.flatMap(({ scheme, port }) =>
-    bound(moved).map((host) => `${scheme}://${host}:${port}`),
-  )
+  const wanted = parsed(advertised)
+  const urls = urlsIn(listenUrls(current, moved, 'peerPort')).map((text) => {
+    const url = parseUrl(text)
+    const schemes = wanted.filter(({ port }) => port === url?.port).map(({ scheme }) => scheme)
+    return url && !schemes.includes(url.scheme) ? urlText({ ...url, scheme: schemes[0] ?? url.scheme }) : text
+  })
+  const missing = wanted.filter(({ port }) => parsed(urls).every((url) => url.port !== port))
+  const added = missing.flatMap((url) => bound(moved).map((address) => urlText({ ...url, address })))
   return [...new Set([...urls, ...added])].join(',')
 }
 
@@ -56,29 +51,24 @@ export function peerListenUrls(current: string, moved: Moved, advertised: readon
 export function movedUrls(current: string, moved: Moved): readonly string[] {
   const { from, to } = moved
   const ports = new Map([
-    [String(from.clientPort), String(to.clientPort)],
-    [String(from.peerPort), String(to.peerPort)],
+    [from.clientPort, to.clientPort],
+    [from.peerPort, to.peerPort],
   ])
-  const urls = comparable(current)
-    .split(',')
-    .map((url) => url.trim().replace(/\/$/, ''))
-    .filter(Boolean)
-    .flatMap((url) => {
-      const { scheme, host, port } = partsOf(url)
-      if (port === undefined) return [url]
-      if (from.clientAddress !== undefined && host === bracketed(from.clientAddress) && !isLoopback(host))
-        return bound({ ...moved, to: sideOf(to, 'clientPort') }).map(
-          (at) => `${scheme}://${at}:${ports.get(port) ?? port}`,
-        )
-      const own =
-        host === bracketed(from.address) ||
-        (isIP(from.address) === 0 && !isEverywhere(host) && !isLoopback(host))
-      const stays = from.address === to.address || isEverywhere(host) || (isLoopback(host) && !own)
-      if (!stays && !own) return []
-      // A single port may use another scheme than the host, and keeps it unless the host's scheme changes.
-      const newScheme = from.scheme === to.scheme ? scheme : to.scheme
-      return (stays ? [host] : bound(moved)).map((at) => `${newScheme}://${at}:${ports.get(port) ?? port}`)
-    })
+  const urls = urlsIn(comparable(current)).flatMap((text) => {
+    const url = parseUrl(text)
+    if (url === undefined) return [text.replace(/\/$/, '')]
+    const { address: host } = url
+    const at = (addresses: readonly string[], scheme: string) =>
+      addresses.map((address) => urlText({ scheme, address, port: ports.get(url.port) ?? url.port }))
+    if (host === from.clientAddress && !isLoopback(host))
+      return at(bound({ ...moved, to: sideOf(to, 'clientPort') }), url.scheme)
+    const own =
+      host === from.address || (isIP(from.address) === 0 && !isEverywhere(host) && !isLoopback(host))
+    const stays = from.address === to.address || isEverywhere(host) || (isLoopback(host) && !own)
+    if (!stays && !own) return []
+    // A single port may use another scheme than the host, and keeps it unless the host's scheme changes.
+    return at(stays ? [host] : bound(moved), from.scheme === to.scheme ? url.scheme : to.scheme)
+  })
   return [...new Set(urls)]
 }
 
@@ -87,30 +77,17 @@ export function movedUrls(current: string, moved: Moved): readonly string[] {
  * all addresses. Go's `net.Listen` includes IPv6 addresses in `0.0.0.0`.
  */
 function bound({ to, bind = [] }: Moved): readonly string[] {
-  if (isIP(to.address) !== 0) return [bracketed(to.address)]
-  return bind.length === 0 ? ['0.0.0.0'] : bind.map(bracketed)
+  if (isIP(to.address) !== 0) return [to.address]
+  return bind.length === 0 ? ['0.0.0.0'] : bind
 }
 
 /** Removes URLs whose port another URL already uses on all addresses, because etcd could not bind both. */
 function unshared(urls: readonly string[]): readonly string[] {
-  const everywhere = urls.filter((url) => isEverywhere(partsOf(url).host))
-  const shared = (url: string) =>
-    everywhere.some((each) => each !== url && partsOf(each).port === partsOf(url).port)
-  return urls.filter((url) => isEverywhere(partsOf(url).host) || !shared(url))
+  const everywhere = parsed(urls).filter(({ address }) => isEverywhere(address))
+  const covered = parsed(urls).filter(
+    ({ address, port }) => !isEverywhere(address) && everywhere.some((url) => url.port === port),
+  )
+  return urls.filter((url) => !covered.some(({ text }) => text === url))
 }
 
-interface Parts {
-  readonly scheme: string
-  readonly host: string
-  /** Left out for a URL without a TCP port, such as that of a Unix socket. */
-  readonly port?: string
-}
-
-function partsOf(url: string): Parts {
-  const [, scheme = '', host = '', port] = /^(https?):\/\/(.*):(\d+)$/.exec(url) ?? []
-  return { scheme, host, ...(port !== undefined && { port }) }
-}
-
-function isEverywhere(host: string): boolean {
-  return /^(|0\.0\.0\.0|\[::\])$/.test(host)
-}
+const parsed = (urls: readonly string[]) => urls.flatMap((url) => parseUrl(url) ?? [])

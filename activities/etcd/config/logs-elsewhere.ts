@@ -2,18 +2,19 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 import { whyLogElsewhere } from './log-place.ts'
 import { readWrittenSettings } from './settings-on-host.ts'
+import { type EtcdHost, type OnHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
+import { problemsOf } from '../../common/problems.ts'
 
-export const logInPlace: Precondition<{ readonly cluster: string; readonly host: string }> = {
+export const logInPlace: Precondition<OnHost> = {
   name: 'log-in-place',
   requires: 'The member on the host keeps its write-ahead log where the inventory says.',
   inputs: ['cluster', 'host'],
-  check: async ({ cluster: name, host }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const why = memberOn(cluster, host) === undefined ? '' : await differenceOn(context, cluster, host)
+  check: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    const why = memberOn(host.cluster, host.name) === undefined ? '' : await differenceOn(host)
     return why === '' ? yes : no(why)
   },
 }
@@ -28,9 +29,8 @@ export async function refuseLogElsewhere(
   cluster: Cluster,
   hosts: readonly string[],
 ): Promise<void> {
-  const members = Object.values(cluster.members).filter((host) => hosts.includes(host))
-  const all = await Promise.all(members.map((host) => differenceOn(context, cluster, host)))
-  const reasons = all.filter((why) => why !== '')
+  const members = memberHosts(cluster, context).filter(({ name }) => hosts.includes(name))
+  const reasons = problemsOf(await Promise.all(members.map(differenceOn)))
   if (reasons.length > 0)
     throw new RefusedError([...reasons, 'Nothing was changed.'].join(' '), { precondition: 'log-in-place' })
 }
@@ -39,23 +39,13 @@ export async function refuseLogElsewhere(
  * Returns the hosts whose log lies in another directory than the inventory says, one sentence each. Skips unreachable
  * hosts.
  */
-export async function findLogsElsewhere(
-  context: ActionContext,
-  cluster: Cluster,
-  hosts: readonly string[],
-): Promise<readonly string[]> {
-  const all = await Promise.all(
-    hosts.map((host) =>
-      differenceOn(context, cluster, host).catch((error: unknown) => {
-        if (error instanceof ActionError || error instanceof UnknownOutcomeError) return ''
-        throw error
-      }),
-    ),
-  )
-  return all.filter((why) => why !== '')
+export async function findLogsElsewhere(hosts: readonly EtcdHost[]): Promise<readonly string[]> {
+  const skip = (error: unknown) => {
+    if (error instanceof ActionError || error instanceof UnknownOutcomeError) return ''
+    throw error
+  }
+  return problemsOf(await Promise.all(hosts.map((host) => differenceOn(host).catch(skip))))
 }
 
-async function differenceOn(context: ActionContext, cluster: Cluster, name: string): Promise<string> {
-  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
-  return whyLogElsewhere(host, layout, await readWrittenSettings(host, layout))
-}
+const differenceOn = async ({ remote, layout }: EtcdHost): Promise<string> =>
+  whyLogElsewhere(remote, layout, await readWrittenSettings(remote, layout))

@@ -1,14 +1,6 @@
 import { createHash } from 'node:crypto'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
 import { shellScript } from '../../common/shell-script.ts'
-
-/** A host, and how etcd runs there. */
-export interface PodHost {
-  readonly host: string
-  readonly layout: EtcdLayout
-}
+import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 
 interface Written {
   readonly text: string
@@ -22,36 +14,23 @@ interface Written {
  * Makes a text the manifest from which etcd starts next. Keeps the former one outside of the kubelet's folder. Throws
  * `ActionError` if somebody changed the manifest meanwhile.
  */
-export async function writeManifest(
-  context: ActionContext,
-  place: PodHost,
-  { text, before, of }: Written,
-): Promise<void> {
+export async function writeManifest(host: EtcdHost, { text, before, of }: Written): Promise<void> {
   if (text === before) return
   const seen = createHash('sha256')
     .update(before ?? '')
     .digest('hex')
-  await runScript(context, place, [manifestScripts.write, keptAs(context, of), seen], text)
+  await runScript(host, manifestScripts.write, [...wordsFor(host, of), seen], { stdin: text })
 }
 
 /** Restores the manifest as it was before this run wrote it. Does nothing if this run did not write it. */
-export function restoreManifest(context: ActionContext, place: PodHost, of?: string): Promise<void> {
-  return runScript(context, place, [manifestScripts.restore, keptAs(context, of)])
-}
+export const restoreManifest = (host: EtcdHost, of?: string) =>
+  runScript(host, manifestScripts.restore, wordsFor(host, of))
 
-const keptAs = ({ run }: ActionContext, of?: string): string =>
-  of === undefined ? run.key : `${run.key}-${of}`
-
-async function runScript(
-  context: ActionContext,
-  { host, layout: { config } }: PodHost,
-  [script, ...words]: readonly [string, ...(readonly string[])],
-  stdin?: string,
-): Promise<void> {
-  const argv = ['sh', '-c', script, 'manifest', config.path, ...words]
-  const command = { argv, ...(stdin !== undefined && { stdin }) }
-  await context.host(host).job(jobKey(context), command, { signal: context.signal })
-}
+const wordsFor = ({ layout, context: { run } }: EtcdHost, of?: string) => [
+  'manifest',
+  layout.config.path,
+  of === undefined ? run.key : `${run.key}-${of}`,
+]
 
 export const manifestScripts = {
   write: shellScript('etcd/config/write-manifest.sh'),

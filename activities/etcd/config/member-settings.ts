@@ -1,8 +1,9 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { listenUrls, peerListenUrls } from './listen-urls.ts'
-import { movedMemberUrls, urlsIn } from './member-urls.ts'
+import { movedMemberUrls } from './member-urls.ts'
 import { type Mounts, pathSeen } from './mounts.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
+import { urlsIn } from '../settings/urls.ts'
 
 interface MemberSettings {
   readonly member: string

@@ -1,9 +1,10 @@
 import { isIP } from 'node:net'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { bareAddress, bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
+import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readWrittenSettings } from './settings-on-host.ts'
+import { type Url, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
 
 /** The place that a member's URLs are for, before and after a change. */
 export interface UrlMove {
@@ -20,25 +21,6 @@ export function sideOf(layout: EtcdLayout, port: Port): EtcdLayout {
   const { scheme, peerScheme = scheme, address, clientAddress = address } = layout
   return port === 'peerPort' ? { ...layout, scheme: peerScheme } : { ...layout, address: clientAddress }
 }
-
-interface Url {
-  readonly text: string
-  readonly scheme: string
-  readonly address: string
-  readonly port: number
-}
-
-/** Parses a URL with a TCP port. */
-export function parseUrl(text: string): Url | undefined {
-  const [, scheme, host = '', port] = /^(https?):\/\/(.*):(\d+)\/?$/.exec(text) ?? []
-  return scheme === undefined ? undefined : { text, scheme, address: bareAddress(host), port: Number(port) }
-}
-
-export const urlsIn = (list = ''): readonly string[] =>
-  list
-    .split(',')
-    .map((url) => url.trim())
-    .filter(Boolean)
 
 /**
  * Returns the URLs that a member advertises after a change of its place. They keep their number, schemes and ports, and
@@ -77,9 +59,6 @@ export function movedMemberUrls(current: readonly string[], move: UrlMove, port:
   const scheme = urls.some(isLocal) ? to.scheme : (moved[0]?.scheme ?? to.scheme)
   return [urlText({ scheme, address: to.address, port: to[port] })]
 }
-
-const urlText = ({ scheme, address, port }: Omit<Url, 'text'>): string =>
-  `${scheme}://${bracketed(address)}:${port}`
 
 /** Returns the peer URL of a new member. It uses TLS as its peers do, which may differ from the clients. Pure. */
 export function newPeerUrl(layout: EtcdLayout, ofPeers: readonly string[]): string {

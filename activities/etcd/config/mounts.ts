@@ -3,6 +3,8 @@ import { RefusedError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { tlsPaths } from './model-settings.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 /** The directories of a host that a container mounts: the path in the container by the path on the host. */
 export type Mounts = NonNullable<EtcdLayout['mounts']>
@@ -61,24 +63,19 @@ export async function findTlsPaths(
   return new Map([...settings, ...paths.map(([flag, path]) => [flag, pathOnHost(mounts, path)] as const)])
 }
 
-interface Configured {
-  readonly host: RemoteHost
-  readonly layout: EtcdLayout
-  readonly settings: ReadonlyMap<string, string>
-}
-
 /**
  * Throws `RefusedError` if the data directory in a configuration does not exist on the host and the mounts are unknown.
  * etcd probably runs in a container then, and would start without its data.
  */
-export async function refuseUnknownMounts({ host, layout, settings }: Configured): Promise<void> {
+export async function refuseUnknownMounts(
+  { remote: host, layout }: EtcdHost,
+  settings: ReadonlyMap<string, string>,
+): Promise<void> {
   const seen = settings.get('data-dir') ?? layout.dataDir
   if (seen === layout.dataDir || !seen.startsWith('/')) return
   // etcd creates a missing data directory, but only root could create one directly below /.
   const script = '[ -e "$1" ] || { [ -n "${1%/*}" ] && [ -d "${1%/*}" ]; }'
-  const argv = ['sh', '-c', script, 'sh', seen]
-  const { code } = await host.exec({ reads: true, argv, privileged: true })
-  if (code === 0) return
+  if ((await askScript(host, script, [seen])).code === 0) return
   throw new RefusedError(
     `${layout.config.path} on ${host.name} sets data-dir to ${seen}, and that host has no such directory. etcd probably runs in a container, where ${layout.dataDir} has another path. Write that path under etcd.mounts in the inventory ("${layout.dataDir}: ${seen}"), or correct data-dir.`,
     { precondition: 'config-editable' },

@@ -6,7 +6,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { readSettings } from './settings-on-host.ts'
 
-export type PeerMember = Pick<EtcdMember, 'name' | 'peerUrls' | 'isLearner'>
+export type PeerMember = Pick<EtcdMember, 'name' | 'peerUrls' | 'clientUrls' | 'isLearner'>
 
 /**
  * Asks a member for the membership as its peers do, with curl on its host. One that was started without a quorum answers
@@ -25,28 +25,27 @@ export async function readPeerMembership(
       return path === undefined ? [] : [`--${option}`, path]
     })
     const [url = peerUrl(layout)] = settings?.get('initial-advertise-peer-urls')?.split(',') ?? []
-    const argv = [
-      'curl',
-      '--http1.1',
-      '--silent',
-      '--noproxy',
-      '*',
-      '--max-time',
-      '5',
-      ...tls,
-      '--url',
-      `${url}/members`,
-    ]
-    return jsonIn((await host.exec({ reads: true, argv, privileged: true })).stdout)
+    const curl = ['curl', '--http1.1', '--silent', '--noproxy', '*', '--max-time', '5']
+    return host.exec({ reads: true, privileged: true, argv: [...curl, ...tls, '--url', `${url}/members`] })
   })
-  const members = 'value' in asked ? answer.safeParse(asked.value).data : undefined
-  return members?.map(({ name, peerURLs: peerUrls, isLearner }) => ({ name, peerUrls, isLearner }))
+  return 'value' in asked ? parsePeerMembers(asked.value.stdout) : undefined
+}
+
+/** Parses the answer of `/members`. Source: etcd 3.4 to 3.7, the JSON names of `membership.Member`. */
+export function parsePeerMembers(text: string): readonly PeerMember[] | undefined {
+  const members = answer.safeParse(jsonIn(text)).data
+  return members?.map(({ peerURLs, clientURLs, ...member }) => ({
+    ...member,
+    peerUrls: peerURLs,
+    clientUrls: clientURLs ?? [],
+  }))
 }
 
 const answer = z.array(
   z.object({
     name: z.string().default(''),
     peerURLs: z.array(z.string()),
+    clientURLs: z.array(z.string()).nullish(),
     isLearner: z.boolean().default(false),
   }),
 )

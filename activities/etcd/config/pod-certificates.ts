@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
@@ -10,11 +9,12 @@ import { serviceManager } from '../managers/manager.ts'
 import { profileOf } from './certificate-profile.ts'
 import { findExistingFiles } from './certificates.ts'
 import { readOwnAddresses } from './own-addresses.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
+import { certificatesIn } from '../../host/inspect/judge-certificate.ts'
 
 /** Certificates of etcd that kubeadm makes. A host that never was a control plane has none. */
 export interface PodCertificates {
-  /** The host that needs them. */
-  readonly host: string
   /** The directory of etcd's certificates, such as `/etc/kubernetes/pki/etcd`. */
   readonly directory: string
   /** A host of a member that has the key of the authority, and kubeadm. */
@@ -39,7 +39,7 @@ export async function findMissingCertificates(
   if (there.size === files.length) return undefined
   for (const signer of Object.values(cluster.members).filter((host) => host !== name)) {
     const signs = await attempt(() => canSign(hostNamed(signer), directory))
-    if ('value' in signs && signs.value) return { host: name, directory, signer }
+    if ('value' in signs && signs.value) return { directory, signer }
   }
   return undefined
 }
@@ -51,24 +51,20 @@ const made = ['server.crt', 'server.key', 'peer.crt', 'peer.key']
  * that host. A certificate that the host has with its key stays.
  */
 export async function makeCertificates(
-  { host: name, directory, signer }: PodCertificates,
-  cluster: Cluster,
-  hostNamed: (name: string) => RemoteHost,
+  host: EtcdHost,
+  { directory, signer }: PodCertificates,
 ): Promise<void> {
-  const [here, there] = [hostNamed(name), hostNamed(signer)]
-  const { address } = layoutOn(cluster, name)
+  const { name, remote: here, cluster, context } = host
+  const { address } = host.layout
+  const { remote: there, layout } = etcdHost({ cluster, host: signer }, context)
   const [own] = await readOwnAddresses(here, address)
   if (own === undefined)
     throw new ActionError(
       `The IP address of ${name} is unknown: ${address} is none of its own. Correct the address in the inventory.`,
     )
-  const node = (await here.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
-  const theirs = layoutOn(cluster, signer).address
-  const profile = await readProfileWords(there, directory, [
-    theirs,
-    ...(await readOwnAddresses(there, theirs)),
-  ])
-  const argv = ['sh', '-c', signScript, 'sign', directory, node, own, address, ...profile]
+  const theirs = [layout.address, ...(await readOwnAddresses(there, layout.address))]
+  const profile = await readProfileWords(there, directory, theirs)
+  const argv = ['sh', '-c', signScript, 'sign', directory, await readNodeName(here), own, address, ...profile]
   const signed = await there.exec({ argv, prints: 'data', privileged: true, timeoutMs: 60_000 })
   if (signed.code !== 0)
     throw new ActionError(
@@ -96,7 +92,7 @@ export async function readProfileWords(
 ): Promise<readonly string[]> {
   const [server, peer] = await Promise.all(
     ['server', 'peer'].map(async (name) => {
-      const certificate = parsed(await readTextOnHost(host, `${directory}/${name}.crt`))
+      const [certificate] = certificatesIn((await readTextOnHost(host, `${directory}/${name}.crt`)) ?? '')
       return certificate && profileOf(certificate, own)
     }),
   )
@@ -104,18 +100,13 @@ export async function readProfileWords(
   return [server?.algorithm ?? '', server?.validity ?? '', more(server?.names), more(peer?.names)]
 }
 
-function parsed(pem = ''): X509Certificate | undefined {
-  try {
-    return new X509Certificate(pem)
-  } catch {
-    return undefined
-  }
-}
+/** Returns the name that kubeadm gives the node of a host. */
+export const readNodeName = async (host: RemoteHost): Promise<string> =>
+  (await host.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
 
 /** Returns true if a host has kubeadm, and the authority of etcd with its key. */
 export async function canSign(host: RemoteHost, directory: string): Promise<boolean> {
-  const argv = ['sh', '-c', canSignScript, 'sh', directory]
-  return (await host.exec({ reads: true, argv, privileged: true })).code === 0
+  return (await askScript(host, canSignScript, [directory])).code === 0
 }
 
 const canSignScript = shellScript('etcd/config/pod-certificates-can-sign.sh')

@@ -1,14 +1,5 @@
-import { readYaml } from '../../../dsl/yaml/read-yaml.ts'
-import {
-  childOf,
-  itemsOf,
-  nodeAt,
-  type ScalarNode,
-  stringIn,
-  type YamlNode,
-} from '../../../dsl/yaml/yaml-node.ts'
+import { childOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
-import { isBoolean } from '../settings/flag-kinds.ts'
 import { lineStart, newlineOf, nextLine } from '../settings/lines.ts'
 import {
   changed,
@@ -22,7 +13,8 @@ import {
 import { isTlsPath } from './model-settings.ts'
 import { movedPath } from './mounts.ts'
 import { probeChanges } from './pod-probes.ts'
-import { podMounts, podSettings } from './static-pod.ts'
+import { podIn, podMounts, podSettings, variablesIn, wordsIn } from './static-pod.ts'
+import { flagsIn } from '../settings/flags.ts'
 
 /**
  * Changes the arguments of etcd in the manifest of a static pod. Everything else stays byte for byte, except what repeats
@@ -36,13 +28,13 @@ export function withPodSettings(text: string, changes: SettingChanges): string {
 
 /** Returns the image of etcd's container. */
 export function imageIn(text: string): string {
-  const image = stringIn(etcdIn(text), 'image')
+  const image = stringIn(podIn(text).container, 'image')
   if (image === undefined) throw new ActionError('The manifest names no image for etcd.')
   return image
 }
 
 export function withImage(text: string, image: string): string {
-  const node = childOf(etcdIn(text), 'image')
+  const node = childOf(podIn(text).container, 'image')
   return node === undefined || imageIn(text) === image ? text : spliced(text, [replaced(node, image)])
 }
 
@@ -51,34 +43,9 @@ export const withImageOf = (text: string, model: string): string => withImage(te
 
 const annotation = 'kubeadm.kubernetes.io/etcd.advertise-client-urls'
 
-function rootOf(text: string): YamlNode | undefined {
-  const yaml = readYaml('manifest', text)
-  return yaml.ok ? yaml.value.root : undefined
-}
-
-/** Returns the container that runs etcd. */
-function etcdIn(text: string): YamlNode | undefined {
-  const root = rootOf(text)
-  const containers = root && itemsOf(nodeAt(root, ['spec', 'containers']))
-  return containers?.find((each) => /^(?:.*\/)?etcd$/.test(wordsIn(each)[0]?.text ?? ''))
-}
-
-interface Word {
-  readonly text: string
-  readonly node: ScalarNode
-}
-
-function wordsIn(container: YamlNode | undefined): readonly Word[] {
-  return ['command', 'args'].flatMap((key) =>
-    itemsOf(childOf(container, key)).flatMap((node) =>
-      node.kind === 'scalar' ? [{ node, text: String(node.value ?? '') }] : [],
-    ),
-  )
-}
-
 /** Finds the arguments and variables of etcd. Each argument must have a line of its own, as kubeadm writes them. */
 function argumentsIn(text: string): SettingsText {
-  const container = etcdIn(text)
+  const { container } = podIn(text)
   const words = wordsIn(container)
   const last = words.at(-1)?.node
   const bullet = last && text.slice(lineStart(text, last.range.start), last.range.start)
@@ -89,7 +56,7 @@ function argumentsIn(text: string): SettingsText {
   const end = nextLine(text, last.range.start)
   const newline = newlineOf(text)
   return {
-    slots: [...variableSlots(container), ...flagSlots(text, words)],
+    slots: [...variableSlots(container), ...flagSlots(text, container)],
     add: (missing) => {
       const lines = missing.map(([flag, value]) => `${bullet}${scalar(`--${flag}=${value}`)}${newline}`)
       const before = text[end - 1] === '\n' ? '' : newline
@@ -98,37 +65,21 @@ function argumentsIn(text: string): SettingsText {
   }
 }
 
-function variableSlots(container: YamlNode | undefined): readonly Slot[] {
-  return itemsOf(childOf(container, 'env')).flatMap((item) => {
-    const flag = flagOf(stringIn(item, 'name') ?? '')
-    const node = childOf(item, 'value')
-    if (flag === undefined || node?.kind !== 'scalar') return []
-    const write = (value: string) => ({ ...placeOf(node), text: JSON.stringify(value) })
-    const value = String(node.value ?? '')
+function variableSlots(container: YamlNode): readonly Slot[] {
+  return variablesIn(container).flatMap(({ node, name, value }) => {
+    const flag = flagOf(name)
+    const write = (to: string) => ({ ...placeOf(node), text: JSON.stringify(to) })
     // etcd ignores an empty variable.
-    return [{ flag, value, way: 'variable', open: false, write, drop: write('') }]
+    return flag === undefined ? [] : [{ flag, value, way: 'variable', open: false, write, drop: write('') }]
   })
 }
 
-const isFlag = (word: string | undefined): boolean => /^--?[a-z]/.test(word ?? '')
-
-function flagSlots(text: string, words: readonly Word[]): readonly Slot[] {
-  return words.flatMap((word, index): readonly Slot[] => {
-    const [, flag, value] = /^--?([a-z][a-z0-9-]*)(?:=([\s\S]*))?$/.exec(word.text) ?? []
-    if (flag === undefined) return []
-    const next = words[index + 1]
-    const own = value === undefined && next && !isFlag(next.text) && !isBoolean(flag) ? next : undefined
-    const [start, end] = [word.node.range.start, placeOf((own ?? word).node).end]
-    return [
-      {
-        flag,
-        way: 'flag',
-        value: own?.text ?? value ?? 'true',
-        open: false,
-        write: (to) => ({ start, end, text: scalar(`--${flag}=${to}`) }),
-        drop: { start: lineStart(text, start), end: nextLine(text, end), text: '' },
-      },
-    ]
+function flagSlots(text: string, container: YamlNode): readonly Slot[] {
+  return flagsIn(wordsIn(container)).map(({ flag, value, word, own = word }) => {
+    const [start, end] = [word.node.range.start, own.node.range.end]
+    const write = (to: string) => ({ start, end, text: scalar(`--${flag}=${to}`) })
+    const drop = { start: lineStart(text, start), end: nextLine(text, end), text: '' }
+    return { flag, value, way: 'flag', open: false, write, drop }
   })
 }
 
@@ -163,7 +114,7 @@ function inContainer(text: string, changes: SettingChanges): SettingChanges {
 
 /** kubeadm expects one URL there. */
 function annotationEdits(text: string): readonly SettingsEdit[] {
-  const root = rootOf(text)
+  const { root } = podIn(text)
   const node = childOf(childOf(childOf(root, 'metadata'), 'annotations'), annotation)
   const [url] = podSettings(text).get('advertise-client-urls')?.value.split(',') ?? []
   return node?.kind !== 'scalar' || url === undefined || node.value === url ? [] : [replaced(node, url)]
@@ -171,7 +122,7 @@ function annotationEdits(text: string): readonly SettingsEdit[] {
 
 /** Lets the probes follow the listener that they ask. */
 function probeEdits(before: string, text: string): readonly SettingsEdit[] {
-  return probeChanges(etcdIn(text), podSettings(before), podSettings(text)).map(({ node, value }) =>
+  return probeChanges(podIn(text).container, podSettings(before), podSettings(text)).map(({ node, value }) =>
     typeof value === 'number' ? { ...placeOf(node), text: String(value) } : replaced(node, value),
   )
 }

@@ -1,7 +1,8 @@
-import { isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
+import { isLoopback, bareAddress } from '../../../dsl/util/address.ts'
 import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { Found } from '../settings/settings-text.ts'
+import { isEverywhere, parseUrl, urlsIn } from '../settings/urls.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
@@ -73,7 +74,7 @@ function followed(name: string, asks: Address, before: Settings, after: Settings
   const former = listenersOf(before).find((one) => serves(one, asks))
   if (former === undefined) return asks
   const [ownBefore, ownAfter] = [before, after].map((one) => urlsOf(one, 'advertise-client-urls')[0]?.host)
-  const isOwn = asks.host === ownBefore && !isLoopback(asks.host)
+  const isOwn = bareAddress(asks.host) === ownBefore && !isLoopback(asks.host)
   const moved = { ...asks, host: isOwn ? (ownAfter ?? asks.host) : asks.host }
   const usable = listenersOf(after).filter(({ open }) => open || !former.open)
   const alike = usable.filter(({ flag }) => flag === former.flag)
@@ -92,9 +93,9 @@ function followed(name: string, asks: Address, before: Settings, after: Settings
 
 function serves({ host, port }: Listener, asks: Address): boolean {
   if (port !== asks.port) return false
-  if (['', '0.0.0.0', '::'].includes(host)) return true
+  if (isEverywhere(host)) return true
   const numeric = (name: string) => (name === 'localhost' ? '127.0.0.1' : name)
-  return asks.host === '' ? !isLoopback(host) : numeric(host) === numeric(asks.host)
+  return asks.host === '' ? !isLoopback(host) : numeric(host) === numeric(bareAddress(asks.host))
 }
 
 /** Returns the listeners that answer /health, /livez and /readyz. Source: etcd, `serveMetrics` in server/embed/etcd.go. */
@@ -107,9 +108,7 @@ function listenersOf(settings: Settings): readonly Listener[] {
   )
 }
 
-function urlsOf(settings: Settings, flag: string): readonly Address[] {
-  return (settings.get(flag)?.value ?? '').split(',').flatMap((url) => {
-    const [, scheme, host = '', port] = /^(https?):\/\/(.*):(\d+)$/.exec(url.trim()) ?? []
-    return scheme === undefined ? [] : [{ scheme, host: withoutBrackets(host), port: Number(port) }]
-  })
-}
+const urlsOf = (settings: Settings, flag: string): readonly Address[] =>
+  urlsIn(settings.get(flag)?.value)
+    .flatMap((url) => parseUrl(url) ?? [])
+    .map(({ scheme, address: host, port }) => ({ scheme, host, port }))

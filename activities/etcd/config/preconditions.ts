@@ -2,25 +2,24 @@ import type { Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { type ConfigAsked, discovers, noMembers, planConfig, planSettings } from './config-plan.ts'
 import { keptManifest } from './manifest-place.ts'
-
-interface OnHost {
-  readonly cluster: string
-  readonly host: string
-}
+import { type OnHost, etcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 export const configWritable: Precondition<OnHost> = {
   name: 'config-writable',
   requires: 'The configuration file and its directory can be written, and their file system has room.',
   inputs: ['cluster', 'host'],
   check: async ({ cluster, host }, context) => {
-    const { format, path } = layoutOn(clusterNamed(context.inventory, cluster), host).config
-    const paths = format === 'manifest' ? [path, keptManifest(path)] : [path]
-    const argv = ['sh', '-c', writableScript, 'writable', ...paths]
-    const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
+    const { remote, layout } = etcdHost({ cluster, host }, context)
+    const { format, path } = layout.config
+    const exited = await askScript(
+      remote,
+      writableScript,
+      format === 'manifest' ? [path, keptManifest(path)] : [path],
+    )
     if (exited.code === 0) return yes
     return exited.code === 3
       ? no(`The run must change ${path} on ${host}, and ${exited.stdout.trim()}. Correct that there.`)
@@ -49,17 +48,14 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
     'The host or its model has a configuration in which the settings of the member can be written, and nothing else on the host contradicts them.',
   inputs: ['cluster', 'member', 'host', 'from', 'state', 'settings'],
   establishedBy: makeTheFile,
-  check: ({ cluster, member, host, from, state, settings }, context) => {
+  check: (asked, context) => {
     // The members may be known only later, and the file can hold any list of them.
-    const asked = {
-      member,
-      host,
-      from,
-      state,
+    const anyMembers = {
+      ...asked,
       initialCluster: ',',
-      settings: { ...settings, 'initial-cluster': '' },
+      settings: { ...asked.settings, 'initial-cluster': '' },
     }
-    return answerOf(() => planConfig(clusterNamed(context.inventory, cluster), asked, context))
+    return answerOf(() => planConfig(clusterNamed(context.inventory, asked.cluster), anyMembers, context))
   },
 }
 
@@ -77,6 +73,5 @@ export const settingsChangeable: Precondition<OnHost & Pick<ConfigAsked, 'settin
     'The host has a configuration in which the settings can be changed, and nothing else on the host contradicts them.',
   inputs: ['cluster', 'host', 'settings'],
   establishedBy: makeTheFile,
-  check: (asked, context) =>
-    answerOf(() => planSettings(clusterNamed(context.inventory, asked.cluster), asked, context)),
+  check: (asked, context) => answerOf(() => planSettings(etcdHost(asked, context), asked.settings)),
 }

@@ -1,6 +1,7 @@
 import { ActionError } from '../../common/failure.ts'
 import type { SettingSource } from '../settings/settings-text.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { askScript } from '../host/ask.ts'
 
 export interface TriedSetting {
   /** Its name as a flag of etcd, such as `quota-backend-bytes`. */
@@ -29,27 +30,23 @@ export async function findRefusedSettings(
 ): Promise<readonly RefusedSetting[]> {
   const asked = settings.filter(({ value }) => !value.includes('\n'))
   const stdin = asked.map(({ flag, value }) => `--${flag}=${value}\n`).join('')
-  const argv = ['sh', '-c', askScript, 'sh', program]
-  const exited = await host.exec({ reads: true, argv, stdin, privileged: true, timeoutMs: 60_000 })
+  const exited = await askScript(host, askEtcdScript, [program], { stdin, timeoutMs: 60_000 })
   if (exited.code !== 0)
     throw new ActionError(`${program} on ${host.name} could not check its settings: ${whyFailed(exited)}.`)
-  return exited.stdout
-    .split('\n')
-    .filter(Boolean)
-    .flatMap((line) => {
-      const [, index, why = ''] = /^(\d+) (.*)$/.exec(line) ?? []
-      const setting = asked[Number(index)]
-      if (index === undefined || setting === undefined) return []
-      const ignored = setting.way !== undefined && setting.way !== 'flag' && /not defined/.test(why)
-      return [{ ...setting, why, ignored }]
-    })
+  return exited.stdout.split('\n').flatMap((line) => {
+    const [, index, why = ''] = /^(\d+) (.*)$/.exec(line) ?? []
+    const setting = asked[Number(index)]
+    if (index === undefined || setting === undefined) return []
+    const ignored = setting.way !== undefined && setting.way !== 'flag' && /not defined/.test(why)
+    return [{ ...setting, why, ignored }]
+  })
 }
 
 /**
  * Reads one setting a line from stdin. Prints `INDEX WHY` for each setting that etcd does not accept. Tries all at once
  * first, because etcd usually accepts all.
  */
-const askScript = String.raw`
+const askEtcdScript = String.raw`
 etcd=$1; shift
 while IFS= read -r setting; do set -- "$@" "$setting"; done
 "$etcd" "$@" --version >/dev/null 2>&1 </dev/null && exit 0

@@ -1,6 +1,8 @@
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { flagOf, type Found } from '../settings/settings-text.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { askScript } from '../host/ask.ts'
+import { flagsIn } from '../settings/flags.ts'
 
 /**
  * Finds the process that has the database in a data directory open, and returns the settings that it was started with.
@@ -10,9 +12,8 @@ export async function readRunningSettings(
   host: RemoteHost,
   dataDir: string,
 ): Promise<ReadonlyMap<string, Found> | undefined> {
-  const argv = ['sh', '-c', `${etcdProcess}! find_etcd "$1" || print_settings`, 'sh', dataDir]
-  const { stdout } = await host.exec({ reads: true, prints: 'data', argv, privileged: true })
-  return processSettings(stdout)
+  const script = `${etcdProcess}! find_etcd "$1" || print_settings`
+  return processSettings((await askScript(host, script, [dataDir], { prints: 'data' })).stdout)
 }
 
 /** Parses the output of `print_settings`. Returns `undefined` if it is empty. */
@@ -37,7 +38,7 @@ export function startedWith(
     const flag = flagOf(name)
     return flag === undefined || value === '' ? [] : [[flag, { value, way: 'variable', open: false }]]
   })
-  const given = flagsIn(words).map(({ flag, value }): readonly [string, Found] => [
+  const given = flagsIn(words.map((text) => ({ text }))).map(({ flag, value }): readonly [string, Found] => [
     flag,
     { value, way: 'flag', open: false },
   ])
@@ -46,17 +47,4 @@ export function startedWith(
   return file ? new Map([['config-file', file]]) : all
 }
 
-/** Parses the flags of a command line: `--flag=value`, `--flag value` and `--flag`. */
-export function flagsIn(
-  words: readonly string[],
-): readonly { readonly flag: string; readonly value: string }[] {
-  return words.flatMap((word, index) => {
-    const [, flag, equals, value = ''] = /^--?([a-z][a-z0-9-]*)(=)?(.*)$/s.exec(word) ?? []
-    if (flag === undefined) return []
-    if (equals !== undefined) return [{ flag, value }]
-    const next = words[index + 1]
-    return [{ flag, value: next === undefined || next.startsWith('-') ? 'true' : next }]
-  })
-}
-
-export const etcdProcess = shellScript('etcd/config/etcd-process.sh')
+const etcdProcess = shellScript('etcd/config/etcd-process.sh')

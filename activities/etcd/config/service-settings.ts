@@ -1,10 +1,9 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { settingsFound } from './config-file.ts'
 import { isTlsSetting, peersUseTls } from './model-settings.ts'
 import { type Found, valuesOf } from '../settings/settings-text.ts'
 import { serviceManager } from '../managers/manager.ts'
+import { attemptSettings } from './config-file.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
@@ -17,10 +16,10 @@ export async function readServiceSettings(
   const sources = serviceManager(service).settings?.(config) ?? []
   const found = await Promise.all(
     sources.map(async ({ format, command: argv }) =>
-      read(format, (await host.exec({ reads: true, argv, privileged: true })).stdout),
+      attemptSettings(format, (await host.exec({ reads: true, argv, privileged: true })).stdout),
     ),
   )
-  return new Map(found.flatMap((settings) => [...settings]))
+  return new Map(found.flatMap((settings) => [...(settings ?? [])]))
 }
 
 /** Adds the TLS settings of the service to those of a file that lacks them. Some installers keep them in a drop-in. */
@@ -36,14 +35,4 @@ export async function withServiceTls(
     ([flag, { open }]) => isTlsSetting(flag) && !open,
   )
   return new Map([...valuesOf(new Map(found)), ...written])
-}
-
-/** Returns no settings for a text that does not start etcd. */
-function read(format: 'unit' | 'script' | 'environment', text: string): Settings {
-  try {
-    return settingsFound(format, text)
-  } catch (error) {
-    if (error instanceof ActionError) return new Map()
-    throw error
-  }
 }

@@ -1,29 +1,28 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readConfig } from './config-file.ts'
-import { editConfigText } from './config-plan.ts'
+import { asChanges, editConfigText } from './config-plan.ts'
 import { readMember } from './settings-on-host.ts'
-import type { SettingChanges } from '../settings/settings-text.ts'
 import { whyNotInYaml } from '../settings/yaml-places.ts'
+import type { Changes } from '../settings/changes.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /**
  * Returns the reasons why settings cannot be changed in a host's configuration, one sentence each. For example, the
  * running etcd does not use the file, or its version has no key for a setting.
  */
 export async function writeObstacles(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  changes: SettingChanges,
+  host: EtcdHost,
+  settings: Changes,
   version?: string,
 ): Promise<readonly string[]> {
-  const [{ differences }, text] = await Promise.all([readMember(host, layout), readConfig(host, layout)])
+  const { name, remote, layout } = host
+  const [{ differences }, text] = await Promise.all([readMember(remote, layout), readConfig(remote, layout)])
   if (text === undefined) return []
-  const unread = Object.keys(changes).flatMap((flag) => {
-    const why = layout.config.format === 'yaml' && changes[flag] !== null && whyNotInYaml(flag, version)
-    return why ? [`${flag} cannot be set in ${layout.config.path} on ${host.name}: ${why}.`] : []
+  const unread = Object.entries(settings).flatMap(([flag, value]) => {
+    const why = layout.config.format === 'yaml' && value !== '' && whyNotInYaml(flag, version)
+    return why ? [`${flag} cannot be set in ${layout.config.path} on ${name}: ${why}.`] : []
   })
   if (unread.length > 0) return [...differences, ...unread]
-  const planned = await attempt(() => editConfigText(host, layout, { text }, changes))
+  const planned = await attempt(() => editConfigText(host, { text }, asChanges(settings)))
   return 'why' in planned ? [...differences, planned.why] : differences
 }

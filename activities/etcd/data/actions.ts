@@ -1,9 +1,5 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { lastRanNote } from '../host/last-ran-here.ts'
 import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
 import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/scripts.ts'
@@ -21,6 +17,7 @@ import {
   movable,
   oneAside,
 } from './preconditions.ts'
+import { type OnHost, etcdHost, runScript } from '../host/etcd-host.ts'
 
 /** All four actions rename a data directory on a host. */
 const renames = {
@@ -52,7 +49,7 @@ export const setAside = defineAction({
   run: async (asked, context) => {
     const { host, layout, dataDir } = await findData(asked, context)
     const args = setAsideWords(layout, context.run, lastRanNote(host, dataDir))
-    return { path: await runScript(context, host, setAsideScript, args) }
+    return { path: await move(asked, context, setAsideScript, args) }
   },
 })
 
@@ -76,10 +73,10 @@ export const restore = defineAction({
     return wasAside && dirs.inPlace?.identity ? { path: dataDir } : undefined
   },
   run: async (asked, context) => {
-    const { host, layout, dataDir, aside } = await findFormerData(asked, context)
+    const { layout, dataDir, aside } = await findFormerData(asked, context)
     const [path] = aside
     if (path !== undefined)
-      await runScript(context, host, putBackScript, moveWords(layout, suffixOf(dataDir, path)))
+      await move(asked, context, putBackScript, moveWords(layout, suffixOf(dataDir, path)))
     return { path: dataDir }
   },
 })
@@ -91,9 +88,8 @@ export const activate = defineAction({
   ...renames,
   preconditions: [movable, copyVerified, freeForCopy],
   run: async (asked, context) => {
-    const { dataDir } = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
-    await runScript(context, context.host(asked.host), activateScript, activationWords(asked, context))
-    return { path: dataDir }
+    await move(asked, context, activateScript, activationWords(asked, context))
+    return { path: etcdHost(asked, context).layout.dataDir }
   },
 })
 
@@ -116,25 +112,9 @@ export const deactivate = defineAction({
     return context.quorum === 'lost' || copy?.identity ? untouched : undefined
   },
   run: async (asked, context) => ({
-    path: await runScript(
-      context,
-      context.host(asked.host),
-      deactivateScript,
-      activationWords(asked, context),
-    ),
+    path: await move(asked, context, deactivateScript, activationWords(asked, context)),
   }),
 })
 
-async function runScript(
-  context: ActionContext,
-  host: RemoteHost,
-  script: string,
-  args: readonly string[],
-): Promise<string> {
-  const { stdout } = await host.job(
-    jobKey(context),
-    { argv: ['sh', '-c', script, 'dir', ...args] },
-    { signal: context.signal },
-  )
-  return stdout.trim()
-}
+const move = async (asked: OnHost, context: ActionContext, script: string, words: readonly string[]) =>
+  (await runScript(etcdHost(asked, context), script, ['dir', ...words])).stdout.trim()

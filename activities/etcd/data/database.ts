@@ -70,16 +70,8 @@ async function save(
 ): Promise<boolean> {
   const address = layout.clientAddress ?? layout.address
   if (!access) return false
-  const words = [
-    binDir,
-    clientUrl(layout),
-    address,
-    String(layout.clientPort),
-    file,
-    kept,
-    String(bytesPerSecond),
-    ...access.flags,
-  ]
+  const member = [clientUrl(layout), address, String(layout.clientPort)]
+  const words = [binDir, ...member, file, kept, String(bytesPerSecond), ...access.flags]
   const saved = to.exec({
     argv: ['sh', '-c', saveScript, 'database', ...words],
     stdin: `${access.login}\n`,

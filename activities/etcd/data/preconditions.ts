@@ -1,17 +1,12 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
-import { type DataDirectories, readDataDirectories, isClosed } from '../host/data-directories.ts'
+import { readDataDirectories, isClosed } from '../host/data-directories.ts'
 import { asidePrefix, moveWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
 import { freeScript, movableScript, verifiedScript } from '../host/scripts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-
-export interface OnHost {
-  readonly cluster: string
-  readonly host: string
-}
+import { type OnHost, etcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 const inputs = ['cluster', 'host']
 
@@ -35,7 +30,7 @@ export const movable: Precondition<OnHost> = {
   check: async (asked, context) => {
     const { host, layout, dirs } = await findData(asked, context)
     if (dirs.inPlace?.unreadable !== undefined) return unknown(dirs.inPlace.unreadable)
-    return askScript(host, movableScript, moveWords(layout, ''))
+    return judgeByScript(host, movableScript, moveWords(layout, ''))
   },
 }
 
@@ -60,7 +55,7 @@ export const copyVerified: Precondition<OnHost> = {
   inputs,
   establishedBy: ['dir.copy', 'dir.deactivate'],
   check: (asked, context) =>
-    askScript(context.host(asked.host), verifiedScript, activationWords(asked, context)),
+    judgeByScript(context.host(asked.host), verifiedScript, activationWords(asked, context)),
 }
 
 export const freeForCopy: Precondition<OnHost> = {
@@ -68,7 +63,8 @@ export const freeForCopy: Precondition<OnHost> = {
   requires: 'The data directory is missing or has no data.',
   inputs,
   establishedBy: emptyingActions,
-  check: (asked, context) => askScript(context.host(asked.host), freeScript, activationWords(asked, context)),
+  check: (asked, context) =>
+    judgeByScript(context.host(asked.host), freeScript, activationWords(asked, context)),
 }
 
 /** `path` names a directory of any run. Without it, this run's own is meant. */
@@ -82,7 +78,9 @@ export const freeForFormer: Precondition<Former> = {
   check: async (asked, context) => {
     const { host, layout, dataDir, aside } = await findFormerData(asked, context)
     const [path] = aside
-    return path === undefined ? yes : askScript(host, freeScript, moveWords(layout, suffixOf(dataDir, path)))
+    return path === undefined
+      ? yes
+      : judgeByScript(host, freeScript, moveWords(layout, suffixOf(dataDir, path)))
   },
 }
 
@@ -110,11 +108,10 @@ export const severalAside = (host: string, aside: readonly string[]): string =>
   `This run has set several directories aside on ${host}: ${aside.join(', ')}. Name the right one as the path of dir.restore.`
 
 /** Returns the data directories on a host. `aside` are the paths that this run has set aside. */
-export async function findData({ cluster, host: name }: OnHost, context: ActionContext) {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), name)
+export async function findData(asked: OnHost, context: ActionContext) {
+  const { remote: host, layout } = etcdHost(asked, context)
   const { dataDir } = layout
-  const host = context.host(name)
-  const dirs: DataDirectories = await readDataDirectories(host, layout)
+  const dirs = await readDataDirectories(host, layout)
   const prefix = asidePrefix(context.run)
   const aside = dirs.aside
     .map(({ path }) => path)
@@ -127,15 +124,14 @@ export const activationNote = ({ workDir }: RemoteHost, dataDir: string): string
   `${workDir}/activated${dataDir.replaceAll('/', '_')}`
 
 /** Returns the arguments of the scripts that activate this run's copy or take it back. */
-export function activationWords({ cluster, host }: OnHost, context: ActionContext): readonly string[] {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-  return moveWords(layout, stagingSuffix(context.run), activationNote(context.host(host), layout.dataDir))
+export function activationWords(asked: OnHost, context: ActionContext): readonly string[] {
+  const { remote, layout } = etcdHost(asked, context)
+  return moveWords(layout, stagingSuffix(context.run), activationNote(remote, layout.dataDir))
 }
 
 /** Runs a script that only reads, and that exits with 80 to refuse. */
-async function askScript(host: RemoteHost, script: string, words: readonly string[]): Promise<Answer> {
-  const argv = ['sh', '-c', script, 'check', ...words]
-  const exited = await host.exec({ reads: true, argv, privileged: true })
+async function judgeByScript(host: RemoteHost, script: string, words: readonly string[]): Promise<Answer> {
+  const exited = await askScript(host, script, words)
   if (exited.code === 0) return yes
   if (exited.code === 80) return no(`On ${host.name}, ${exited.stderr.trim()}.`)
   return unknown(`The data directory on ${host.name} could not be read: ${whyFailed(exited)}.`)

@@ -8,7 +8,7 @@ import { findData, severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
 import { type DataPlace, logApart, logOf } from '../../host/files/names.ts'
 import { digestsScript } from '../host/scripts.ts'
-import { whyFailed } from '../../host/ssh/remote-host.ts'
+import { readOutput } from '../host/ask.ts'
 
 export const same = defineAction({
   name: 'dir.same',
@@ -53,11 +53,9 @@ function differences(left: Digests, right: Digests): readonly string[] {
 }
 
 async function digests(host: RemoteHost, place: DataPlace, path: string, log: string): Promise<Digests> {
-  const argv = ['sh', '-c', digestsScript, 'sh', path, ...(logApart(place) === undefined ? [] : [log])]
-  const exited = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 30 * 60_000 })
-  if (exited.code !== 0)
-    throw new ActionError(`${path} on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  const files = new Map(exited.stdout.split('\n').filter(Boolean).map(byName))
+  const words = logApart(place) === undefined ? [path] : [path, log]
+  const output = await readOutput(host, path, digestsScript, words, { timeoutMs: 30 * 60_000 })
+  const files = new Map(output.split('\n').filter(Boolean).map(byName))
   files.delete(`./${databaseFile}`)
   return files
 }

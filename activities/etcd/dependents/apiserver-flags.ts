@@ -1,6 +1,7 @@
 import { isScalar, parseAllDocuments, type Scalar, visit } from 'yaml'
 import { comparable, isLoopback } from '../../../dsl/util/address.ts'
-import { type EditedText, notEdited } from './edited-text.ts'
+import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
+import { spliced } from '../settings/settings-text.ts'
 
 /** Returns the new client URLs for `--etcd-servers` from the present ones. */
 export type ChooseServers = (present: readonly string[]) => readonly string[]
@@ -10,29 +11,29 @@ export type ChooseServers = (present: readonly string[]) => readonly string[]
  * or part of a shell command. Comments, quotes and layout stay. Pure.
  * Source: kube-apiserver's command line reference. `--etcd-servers-overrides` is left alone: it is for other clusters.
  */
-export function manifestWithServers(text: string, choose: ChooseServers): EditedText {
+export function manifestWithServers(text: string, choose: ChooseServers): Edited {
   const found = wordsOf(text)
-  if (typeof found === 'string') return notEdited(found)
-  if (found.length === 0) return notEdited('no command in it has --etcd-servers')
+  if (typeof found === 'string') return refused(found)
+  if (found.length === 0) return refused('no command in it has --etcd-servers')
   const edited = rewritten(text, found, choose)
   const again = wordsOf(edited)
   const read = typeof again === 'string' ? [] : again.map(({ value }) => value)
   const written = found.map(({ value }) => next(value, choose))
   return read.join(' ') === written.join(' ')
     ? { ok: true, text: edited }
-    : notEdited('the new --etcd-servers cannot be written there')
+    : refused('the new --etcd-servers cannot be written there')
 }
 
 /**
  * Changes `--etcd-servers` in a systemd unit or an environment file, everywhere outside comments. Without the flag, it
  * changes a variable whose name ends in `ETCD_SERVERS`. The rest of the file does not change. Pure.
  */
-export function unitWithServers(text: string, choose: ChooseServers): EditedText {
+export function unitWithServers(text: string, choose: ChooseServers): Edited {
   const found = placesIn(text)
-  if (found.length === 0) return notEdited('it has no --etcd-servers outside of comments')
+  if (found.length === 0) return refused('it has no --etcd-servers outside of comments')
   const variable = found.map(({ value }) => /\$\{?\w+\}?/.exec(value)?.[0]).find((name) => name !== undefined)
   if (variable !== undefined)
-    return notEdited(`--etcd-servers comes from ${variable} there: name the file that sets that variable`)
+    return refused(`--etcd-servers comes from ${variable} there: name the file that sets that variable`)
   return { ok: true, text: rewritten(text, found, choose) }
 }
 
@@ -129,18 +130,14 @@ function serverWords(text: string, items: readonly (Scalar | undefined)[], flow:
   })
 }
 
-/** Replaces the last value first, so that the positions of the others stay right. */
 function rewritten(text: string, places: readonly Place[], choose: ChooseServers): string {
-  return places
-    .toSorted((a, b) => b.start - a.start)
-    .reduce((result, place) => {
-      const value = next(place.value, choose)
-      if (value === place.value) return result
-      const { start, end } = place.toQuote ?? place
-      const quote = place.toQuote ? '"' : ''
-      const inside = result.slice(start, place.start) + value + result.slice(place.end, end)
-      return `${result.slice(0, start)}${quote}${inside}${quote}${result.slice(end)}`
-    }, text)
+  const edits = places.flatMap((place) => {
+    const value = next(place.value, choose)
+    const { start, end } = place.toQuote ?? place
+    const inside = text.slice(start, place.start) + value + text.slice(place.end, end)
+    return value === place.value ? [] : [{ start, end, text: place.toQuote ? `"${inside}"` : inside }]
+  })
+  return spliced(text, edits)
 }
 
 /** Returns the new value. Does not change a value that names the right servers, even if it is written differently. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { readOutput } from '../host/ask.ts'
 
 /** A running API server. */
 export interface ApiServer {
@@ -16,13 +16,7 @@ export interface ApiServer {
 
 /** Finds the running API servers on a host, including those in containers. */
 export async function findApiServers(host: RemoteHost): Promise<readonly ApiServer[]> {
-  const { code, stdout, stderr } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', script],
-    privileged: true,
-  })
-  if (code !== 0) throw new ActionError(`The processes on ${host.name} could not be read: ${stderr.trim()}.`)
-  return stdout.split('\n').filter(Boolean).map(parseLine)
+  return (await readOutput(host, 'The processes', script, [])).split('\n').filter(Boolean).map(parseLine)
 }
 
 const line = z.tuple([z.string(), z.string(), z.string(), z.enum(['open', 'closed', 'unknown'])])

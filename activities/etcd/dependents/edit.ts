@@ -1,12 +1,12 @@
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
-import type { EditedText } from './edited-text.ts'
 import { readHostFile, replaceHostFile, type Replacement } from './host-file.ts'
 import type { ChangeOnHost } from './outcome.ts'
+import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
 
 export interface FileEdit extends Omit<Replacement, 'text' | 'former'> {
-  /** Returns the new text. Gets "" for a missing file. */
-  readonly edit: (text: string) => EditedText
+  /** Returns the new text. Gets "" for a missing file. `note` is a sentence for the output. */
+  readonly edit: (text: string) => Edited & { readonly note?: string | false }
   /** Creates a missing file. Without this, a missing file is an error. */
   readonly create?: boolean
 }
@@ -26,9 +26,8 @@ export async function editHostFile(context: ActionContext, asked: FileEdit): Pro
     )
   const changed = edited.text !== (text ?? '')
   if (changed || unloaded) await replaceHostFile(context, { ...asked, text: edited.text, former: text ?? '' })
-  const note =
-    changed || !unloaded ? '' : 'The file was loaded, because an earlier try had not finished that.'
-  return { host, path, changed, note }
+  const loaded = !changed && unloaded && 'The file was loaded, because an earlier try had not finished that.'
+  return { host, path, changed, note: [loaded, edited.note].filter(Boolean).join(' ') }
 }
 
 export const missingFile = (host: string, path: string): string =>

@@ -27,8 +27,7 @@ export const firewallPorts = defineAction({
   title: "let peers and clients through to etcd's ports",
   doc: "Restricts access to etcd's ports on every member's host with a separate nftables table, as the inventory says under after.firewall. All hosts of the cluster, spares included, can reach the peer port and the client port, also from another address that they use for these connections. The clients in the inventory can reach the client port. Everybody else is blocked, also on ports that a container publishes. A host that has such rules and no member any more blocks all clients. The table never allows what other tables drop. If new rules block this worker from a client port that it could reach, they are reverted. Does nothing if the rules are right, or without after.firewall in the inventory.",
   ...afterChange,
-  input: z.strictObject({
-    ...afterChange.input.shape,
+  input: afterChange.input.extend({
     planned: z
       .boolean()
       .default(false)
@@ -41,70 +40,45 @@ export const firewallPorts = defineAction({
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const { firewall } = cluster.after
     if (firewall === undefined) return notConfigured
-    const seats = asked.planned ? plannedSeats(cluster) : await seatsNow(cluster, context)
-    const peers = [...seats.peers, ...asked.also].filter((peer) => !isLoopback(peer))
+    const members = asked.planned ? undefined : await readMembers(cluster, context)
+    const hosts = members?.flatMap(({ host }) => host ?? []) ?? Object.values(cluster.members)
+    const strangers =
+      members?.flatMap(({ host, peerAddresses }) => (host === undefined ? peerAddresses : [])) ?? []
+    // Spares are included, because their connections are checked before they get a member.
+    const known = Object.values(cluster.etcd).map(({ address }) => address)
+    const peers = [...known, ...strangers, ...asked.also].filter((peer) => !isLoopback(peer))
     const sources = await readSources(cluster, peers, context)
-    const job: Job = { cluster, firewall, context, ...seats, peers: [...peers, ...sources] }
-    const done = await forEachOf(seats.hosts, (host) => ruleHost(job, host, true))
-    const others = Object.keys(cluster.etcd).filter((host) => !seats.hosts.includes(host))
+    const job: Job = { cluster, firewall, context, peers: [...peers, ...sources] }
+    const done = await forEachOf(hosts, (host) => ruleHost(job, host, true))
+    const others = Object.keys(cluster.etcd).filter((host) => !hosts.includes(host))
     for (const host of others) done.push(...(await closeFormer(job, host)))
     return outcome(done)
   },
 })
 
-interface Seats {
-  /** Hosts that have a member. */
-  readonly hosts: readonly string[]
+interface Job {
   /** Names or addresses of all possible peers. */
   readonly peers: readonly string[]
-}
-
-interface Job extends Seats {
   readonly cluster: Cluster
   readonly firewall: NonNullable<AfterSteps['firewall']>
   readonly context: ActionContext
 }
 
-function plannedSeats(cluster: Cluster): Seats {
-  return { hosts: Object.values(cluster.members), peers: placesOf(cluster) }
-}
-
-async function seatsNow(cluster: Cluster, context: ActionContext): Promise<Seats> {
-  const members = await readMembers(cluster, context)
-  const strangers = members.filter(({ host }) => host === undefined).flatMap((member) => member.peerAddresses)
-  return {
-    hosts: members.flatMap(({ host }) => (host === undefined ? [] : [host])),
-    peers: [...placesOf(cluster), ...strangers],
-  }
-}
-
-/** Returns the addresses of all hosts. Spares are included, because their connections are checked before they get a member. */
-function placesOf(cluster: Cluster): readonly string[] {
-  return Object.values(cluster.etcd).map(({ address }) => address)
-}
-
 async function ruleHost(job: Job, host: string, serves: boolean): Promise<ChangeOnHost> {
   const { cluster, firewall, context } = job
   const { path, reload, clients } = firewall
-  const layout = layoutOn(cluster, host)
+  const { address, clientPort, peerPort } = layoutOn(cluster, host)
   const peers = await resolveOnHost(context.host(host), job.peers)
-  const text = portRules({
-    cluster: cluster.name,
-    serves,
-    peers,
-    clients,
-    clientPort: layout.clientPort,
-    peerPort: layout.peerPort,
-  })
+  const text = portRules({ cluster: cluster.name, serves, peers, clients, clientPort, peerPort })
   const former = await readHostFile(context.host(host), { path })
   const place = { host, path, create: true, check: ['nft', '-c', '-f'], reload }
-  const open = serves && former.text !== text && (await reaches(layout.address, layout.clientPort))
+  const open = serves && former.text !== text && (await reaches(address, clientPort))
   const change = await editHostFile(context, { ...place, edit: () => ({ ok: true, text }) })
-  if (!open || (await reaches(layout.address, layout.clientPort))) return change
+  if (!open || (await reaches(address, clientPort))) return change
   const before = former.text ?? noRules(cluster.name)
   await editHostFile(context, { ...place, edit: () => ({ ok: true, text: before }) })
   throw new ErrorForAllHosts(
-    `The new rules blocked this worker from the client port ${layout.clientPort} of ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
+    `The new rules blocked this worker from the client port ${clientPort} of ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
   )
 }
 

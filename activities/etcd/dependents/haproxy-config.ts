@@ -1,5 +1,5 @@
 import { bareAddress, bracketed } from '../../../dsl/util/address.ts'
-import { type EditedText, notEdited } from './edited-text.ts'
+import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
 
 /** A server of a back end. */
 export interface Server {
@@ -15,13 +15,13 @@ export interface Server {
  * Pure and idempotent.
  * Source: HAProxy's configuration manual, "server" and the keywords of sections.
  */
-export function withServers(text: string, backend: string, servers: readonly Server[]): EditedText {
-  if (servers.length === 0) return notEdited('there is no member to send clients to')
+export function withServers(text: string, backend: string, servers: readonly Server[]): Edited {
+  if (servers.length === 0) return refused('there is no member to send clients to')
   const lines = text.split('\n')
   const section = sectionOf(lines, backend)
-  if (section === undefined) return notEdited(`it has no back end "${backend}"`)
+  if (section === undefined) return refused(`it has no back end "${backend}"`)
   if (lines.slice(section.first, section.end).some((line) => /^\s*server-template\s/.test(line)))
-    return notEdited(`the back end "${backend}" finds its servers by a server-template`)
+    return refused(`the back end "${backend}" finds its servers by a server-template`)
   const present = serverLines(lines, section)
   const owners = ownersOf(present, servers)
   const model = present.find(({ parts }) => !/\sbackup(\s|$)/.test(parts[2])) ?? present[0]

@@ -6,6 +6,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { askScript } from '../host/ask.ts'
 
 /** A configuration file of another program on a host. */
 export interface FilePlace {
@@ -28,11 +29,7 @@ export interface HostFile {
 /** Reads a file. Throws `ActionError` if it cannot be read, or is not UTF-8 and could not be written back unchanged. */
 export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'host'>): Promise<HostFile> {
   const { path } = place
-  const { code, stdout, stderr } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', readScript, 'sh', path, stemOf(place)],
-    privileged: true,
-  })
+  const { code, stdout, stderr } = await askScript(host, readScript, [path, stemOf(place)])
   const [head = '', exists, owed] = /^([-+])([-+])\n/.exec(stdout) ?? []
   if (code !== 0 || head === '')
     throw new ActionError(`${path} on ${host.name} could not be read: ${stderr.trim() || 'it is too long'}.`)

@@ -21,6 +21,7 @@ import { markLoaded, readHostFile } from './host-file.ts'
 import { readMembers, type ReachedMember, serving } from './members.ts'
 import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
 import { oneCluster } from './preconditions.ts'
+import { askScript } from '../host/ask.ts'
 
 export const kubeApiserver = defineAction({
   name: 'kube.apiserver',
@@ -78,16 +79,9 @@ async function besideStaticPods(
         ? [{ host: one.host, kind: 'manifest' as const, path: one.value }]
         : [],
     ),
-    silent: hosts.flatMap((one) =>
+    silent: hosts.flatMap(({ host, usual: path, ...one }) =>
       'why' in one
-        ? [
-            {
-              host: one.host,
-              path: one.usual,
-              changed: false,
-              note: `It is unknown whether an API server runs there: ${one.why}`,
-            },
-          ]
+        ? [{ host, path, changed: false, note: `It is unknown whether an API server runs there: ${one.why}` }]
         : [],
     ),
   }
@@ -99,9 +93,7 @@ async function besideStaticPods(
  */
 async function findManifest(context: ActionContext, host: string, path: string): Promise<string> {
   const script = 'for file in "$@"; do [ ! -f "$file" ] || { echo "$file"; break; }; done'
-  const argv = ['sh', '-c', script, 'find', path, keptManifest(path)]
-  const { stdout } = await context.host(host).exec({ reads: true, argv, privileged: true })
-  return stdout.trim()
+  return (await askScript(context.host(host), script, [path, keptManifest(path)])).stdout.trim()
 }
 
 interface Job {

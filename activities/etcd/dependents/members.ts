@@ -4,6 +4,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { readEveryMembership, hostOfPeer, readQuorumMembership } from '../client/membership.ts'
+import { hostnameOf } from '../settings/urls.ts'
 
 /** A present member and the addresses by which others reach it. */
 export interface ReachedMember {
@@ -73,10 +74,6 @@ export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
   }
   const url = member.clientUrls.find((each) => !isLoopback(hostnameOf(each))) ?? member.clientUrls[0] ?? ''
   return { ...common, address: hostnameOf(url), clientPort: portOf(url), clientUrl: url.replace(/\/$/, '') }
-}
-
-function hostnameOf(url: string): string {
-  return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : ''
 }
 
 function portOf(url: string): number {

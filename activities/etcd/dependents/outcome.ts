@@ -1,9 +1,6 @@
 import { z } from 'zod'
-import { ActionError, isHostFailure, UnknownOutcomeError } from '../../common/failure.ts'
-
-const afterInput = z.strictObject({
-  cluster: z.string().describe('The cluster whose membership has changed'),
-})
+import { ActionError, isHostFailure } from '../../common/failure.ts'
+import { combinedFailure } from '../host/combined-failure.ts'
 
 const changeOnHost = z.strictObject({
   host: z.string().describe('The host'),
@@ -24,7 +21,7 @@ export const afterOutput = z.strictObject({
 export const afterChange = {
   effect: 'change' as const,
   subject: ['cluster'],
-  input: afterInput,
+  input: z.strictObject({ cluster: z.string().describe('The cluster whose membership has changed') }),
   output: afterOutput,
   example: { cluster: 'demo' },
 }
@@ -58,12 +55,7 @@ export async function forEachOf<Item>(
       failures.push(error)
     }
   }
-  const [first] = failures
-  if (first === undefined) return done
-  const others =
-    done.length === 0 ? '' : ` Done: ${done.map(({ host, path }) => `${path} on ${host}`).join(', ')}.`
-  const text = `${failures.map(({ message }) => message).join(' ')}${others}`
-  throw failures.some((failure) => failure instanceof UnknownOutcomeError)
-    ? new UnknownOutcomeError(text, { cause: first })
-    : new ActionError(text, { cause: first })
+  if (failures.length === 0) return done
+  const others = done.map(({ host, path }) => `${path} on ${host}`).join(', ')
+  throw combinedFailure(failures, others && ` Done: ${others}.`)
 }

@@ -2,13 +2,14 @@ import { dirname } from 'node:path/posix'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { attempt, RefusedError } from '../../common/failure.ts'
+import { attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { readEveryMembership } from '../client/membership.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { missingFile } from './edit.ts'
 import { readHostFile } from './host-file.ts'
 import { ofThisCluster } from './members.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 type Input = { readonly cluster: string }
 
@@ -18,26 +19,20 @@ export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precond
   requires: 'The members that answer belong to one cluster, which has a peer URL from the inventory.',
   inputs: ['cluster'],
   establishedBy: ['service.stop', 'etcd.member.update', 'inventory.address', 'inventory.scheme'],
-  check: async ({ cluster: name }, context) => {
+  check: unlessRefused(async ({ cluster: name }: Input, context: ActionContext) => {
     const cluster = clusterNamed(context.inventory, name)
-    if (!isConfigured(cluster)) return yes
+    if (!isConfigured(cluster)) return
     const etcd = context.cluster(name)
     const answers = await readEveryMembership(etcd, etcd.hosts, { signal: context.signal })
-    try {
-      if (answers.length > 0) ofThisCluster(cluster, answers)
-      return yes
-    } catch (error) {
-      if (error instanceof RefusedError) return no(error.message)
-      throw error
-    }
-  },
+    if (answers.length > 0) ofThisCluster(cluster, answers)
+  }),
 })
 
-interface DependentFile {
+export interface DependentFile {
   readonly host: string
   readonly path: string
   /** Set if the action creates a missing file. */
-  readonly create?: true
+  readonly create?: boolean
 }
 
 /** Returns the precondition that a file of another system can be replaced. One host does not hold up the others. */

@@ -1,6 +1,6 @@
 import { isMap, isScalar, isSeq, parseDocument, type YAMLMap, type YAMLSeq } from 'yaml'
 import { comparable } from '../../../dsl/util/address.ts'
-import { type EditedText, notEdited } from './edited-text.ts'
+import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
 
 interface TargetsRequest {
   readonly cluster: string
@@ -16,15 +16,15 @@ interface TargetsRequest {
  * other groups do not change. Pure and idempotent.
  * Source: Prometheus' configuration reference, `file_sd_config`.
  */
-export function withTargets(text: string, format: 'json' | 'yaml', asked: TargetsRequest): EditedText {
+export function withTargets(text: string, format: 'json' | 'yaml', asked: TargetsRequest): Edited {
   if (text.trim() === '') return { ok: true, text: wholeFile(format, asked) }
   const document = parseDocument(text, format === 'json' ? { schema: 'json' } : {})
   const [broken] = document.errors
   const groups = document.contents
   if (broken !== undefined)
-    return notEdited(`it cannot be read as ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
+    return refused(`it cannot be read as ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
   if (groups === null) return { ok: true, text: text + wholeFile(format, asked) }
-  if (!isSeq(groups)) return notEdited('it is no list of target groups')
+  if (!isSeq(groups)) return refused('it is no list of target groups')
   const list = groupOf(groups, asked)
   return { ok: true, text: list === undefined ? withGroup(text, groups, asked) : inPlace(text, list, asked) }
 }

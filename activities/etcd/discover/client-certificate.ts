@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { certificatesIn, isSignedBy } from '../../host/inspect/judge-certificate.ts'
+import { certificatesIn, isSignedBy, missingUses } from '../../host/inspect/judge-certificate.ts'
 import type { SeenCluster } from './clusters.ts'
 import type { EtcdOnHost, Wanted } from './etcd-on-host.ts'
 import type { HostLook } from './host-look.ts'
@@ -49,9 +49,6 @@ export function certificateFor({ seats }: SeenCluster, nowMs: number): Certifica
   return found.find(({ own }) => own !== undefined) ?? found[0]
 }
 
-const clientUse = '1.3.6.1.5.5.7.3.2'
-const serverUse = '1.3.6.1.5.5.7.3.1'
-
 /**
  * Chooses a certificate for clients that etcd's authority has signed, preferably one that is for clients only. Never
  * chooses an authority. Undefined if etcd has no authority for clients, as without TLS.
@@ -70,10 +67,10 @@ export function clientCertificate(
     const [certificate] = certificatesIn(certText)
     const key = keyOf(cert).find((path) => keys.has(path))
     if (certificate === undefined || key === undefined || certificate.ca) return []
-    const uses: readonly string[] | undefined = certificate.keyUsage
-    const isValid = Date.parse(certificate.validTo) > nowMs && (uses?.includes(clientUse) ?? true)
+    const lacks = missingUses(certificate)
+    const isValid = Date.parse(certificate.validTo) > nowMs && !lacks.includes('client')
     return isValid && isSignedBy(certText, caText)
-      ? [{ cert, certText, key, forServers: uses?.includes(serverUse) ?? true }]
+      ? [{ cert, certText, key, forServers: !lacks.includes('server') }]
       : []
   })
   // The authority's own directory has kubeadm's certificate for health checks, and the one above that of API servers.

@@ -1,7 +1,8 @@
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
 import type { HostLook } from './host-look.ts'
-import { type FoundMember, type FoundMembership, membershipWritten, urlsOf } from './membership.ts'
+import { type FoundMember, type FoundMembership, membershipWritten } from './membership.ts'
+import { urlsIn } from '../settings/urls.ts'
 
 /** A host that has answered. */
 export interface AskedHost {
@@ -62,10 +63,8 @@ export const isUsed = (host: AskedHost, etcd: EtcdOnHost): boolean =>
   etcd.process !== undefined || dataOwner(host, etcd) !== undefined
 
 /** Returns the owner of etcd's data as USER:GROUP, or `undefined` if there is no data. */
-export function dataOwner({ look }: AskedHost, { layout }: EtcdOnHost): string | undefined {
-  const path = layout.find(({ key }) => key === 'dataDir')?.value
-  return typeof path === 'string' ? look.data.get(path) : undefined
-}
+export const dataOwner = ({ look }: AskedHost, { dataDir }: EtcdOnHost): string | undefined =>
+  dataDir === undefined ? undefined : look.data.get(dataDir)
 
 /** Loopback addresses are others on each host. */
 const placeOf = (host: AskedHost, url: string): string =>
@@ -80,7 +79,7 @@ function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMem
   const possible = member.peerUrls.some((url) => isLoopback(hostnameOf(url))) ? [teller] : hosts
   const all = possible.flatMap((host) => host.etcds.map((etcd) => ({ host, etcd })))
   const known = all.filter(({ etcd: { settings } }) =>
-    urlsOf(settings.get('initial-advertise-peer-urls')).some((url) => member.peerUrls.includes(url)),
+    urlsIn(settings.get('initial-advertise-peer-urls')).some((url) => member.peerUrls.includes(url)),
   )
   const here = all.filter(
     ({ host, etcd }) => livesAt(host, member) && ['', member.name].includes(etcd.settings.get('name') ?? ''),
@@ -91,7 +90,7 @@ function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMem
   const host = possible.find((each) => livesAt(each, member))
   const moved = all.find(({ host: on, etcd }) => isMemberItself(on.told.get(etcd), etcd, member))
   if (host === undefined && moved) {
-    const urls = (flag: string) => urlsOf(moved.etcd.settings.get(flag))
+    const urls = (flag: string) => urlsIn(moved.etcd.settings.get(flag))
     const now = { peerUrls: urls('initial-advertise-peer-urls'), clientUrls: urls('advertise-client-urls') }
     return { member: { ...member, ...now }, ...moved, former: hostnameOf(member.peerUrls[0] ?? '') }
   }

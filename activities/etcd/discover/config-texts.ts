@@ -1,7 +1,5 @@
-import { ActionError } from '../../common/failure.ts'
-import { settingsFound } from '../config/config-file.ts'
-import { podSettings } from '../config/static-pod.ts'
 import type { Found } from '../settings/settings-text.ts'
+import { attemptSettings } from '../config/config-file.ts'
 
 /** A text on a host that may hold settings of etcd. */
 export interface ConfigText {
@@ -11,16 +9,6 @@ export interface ConfigText {
 }
 
 export type FoundSettings = ReadonlyMap<string, Found>
-
-/** Returns the settings in a text, or `undefined` if it does not start etcd or cannot be read. */
-export function attemptSettings(format: ConfigText['format'], text: string): FoundSettings | undefined {
-  try {
-    return format === 'manifest' ? podSettings(text) : settingsFound(format, text)
-  } catch (error) {
-    if (error instanceof ActionError) return undefined
-    throw error
-  }
-}
 
 /** Settings that differ from member to member. Runbooks change them, so the inventory names the file that has them. */
 const ofMember = [

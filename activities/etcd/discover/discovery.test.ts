@@ -25,7 +25,6 @@ const member = (number: number): FoundMember => ({
   name: `m${number}`,
   peerUrls: [`https://10.0.0.${number}:2380`],
   clientUrls: [`https://10.0.0.${number}:2379`, 'https://127.0.0.1:2379'],
-  learner: false,
 })
 
 interface Sample {
@@ -318,16 +317,15 @@ test.each([
     '\n\u0001json\n[{"id":10276657743932975437,"peerURLs":["http://a:2380","http://b:2380"],"name":"m1","clientURLs":["http://a:2379"]},{"id":1,"peerURLs":["http://c:2380"],"isLearner":true}]\n',
   ],
 ])('the membership is read from %s', (_what, output) => {
-  expect(membershipIn(output)).toEqual({
+  expect(membershipIn(output)).toMatchObject({
     certain: true,
     members: [
       {
         name: 'm1',
         peerUrls: ['http://a:2380', 'http://b:2380'],
         clientUrls: ['http://a:2379'],
-        learner: false,
       },
-      { name: '', peerUrls: ['http://c:2380'], clientUrls: [], learner: true },
+      { name: '', peerUrls: ['http://c:2380'], clientUrls: [] },
     ],
   })
 })

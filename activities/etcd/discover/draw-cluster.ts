@@ -1,6 +1,5 @@
 import type { FoundCluster } from '../../../dsl/inventory/found-inventory.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { isJsonMap } from '../../../dsl/util/json.ts'
 import { layoutOfSeat } from './cluster-layout.ts'
 import {
   type AskedHost,
@@ -51,7 +50,10 @@ export function drawCluster(
     ...seats.map(({ seat, on }) => ({ on, layout: layoutOfSeat(seat, cluster) })),
     ...free.map((host) => ({
       on: host.name,
-      layout: [...spareLayout(host, cluster), ...(described.has(host.name) ? [] : ownerFor(host, cluster))],
+      layout: [
+        ...(spareEtcd(host, cluster)?.layout ?? []),
+        ...(described.has(host.name) ? [] : ownerFor(host, cluster)),
+      ],
     })),
   ]
   const etcd = told.map(
@@ -74,14 +76,12 @@ export const addressOf = ({ member }: DiscoveredMember): string => hostnameOf(me
 const isFree = (host: AskedHost): boolean => !host.etcds.some((etcd) => isUsed(host, etcd))
 
 /** A spare may have several service managers that could start etcd. One that members use counts. */
-function spareLayout({ etcds }: AskedHost, cluster: SeenCluster): readonly Told[] {
-  const managers = managersOf(cluster)
-  return (etcds.find(({ layout }) => managers.has(managerOf(layout))) ?? etcds[0])?.layout ?? []
-}
+const spareEtcd = ({ etcds }: AskedHost, cluster: SeenCluster) =>
+  etcds.find(({ service }) => managersOf(cluster).has(service['manager'])) ?? etcds[0]
 
 /** A spare has no data whose owner could be seen. Only a systemd unit and a static pod tell it too. */
 function ownerFor(host: AskedHost, cluster: SeenCluster): readonly Told[] {
-  if (/^(systemd|static-pod)$/.test(managerOf(spareLayout(host, cluster)))) return []
+  if (/^(systemd|static-pod)$/.test(spareEtcd(host, cluster)?.service['manager'] ?? '')) return []
   if (managersOf(cluster).has('static-pod')) return []
   const owners = cluster.seats.flatMap(({ host: on, etcd }) => {
     const owner = on && etcd && dataOwner(on, etcd)
@@ -91,11 +91,5 @@ function ownerFor(host: AskedHost, cluster: SeenCluster): readonly Told[] {
 }
 
 /** Returns the service managers of the members. */
-export const managersOf = ({ seats }: SeenCluster): ReadonlySet<string> =>
-  new Set(seats.flatMap(({ etcd }) => (etcd ? [managerOf(etcd.layout)] : [])))
-
-function managerOf(layout: readonly Told[]): string {
-  const service = layout.find(({ key }) => key === 'service')?.value
-  const manager = isJsonMap(service) ? service['manager'] : undefined
-  return typeof manager === 'string' ? manager : ''
-}
+export const managersOf = ({ seats }: SeenCluster): ReadonlySet<string | undefined> =>
+  new Set(seats.flatMap(({ etcd }) => (etcd ? [etcd.service['manager']] : [])))

@@ -2,16 +2,20 @@ import { posix } from 'node:path'
 import { movedPath } from '../config/mounts.ts'
 import { isTlsPath } from '../config/model-settings.ts'
 import { startedWith } from '../config/running-etcd.ts'
-import { attemptSettings, type ConfigText, mainText, type FoundSettings } from './config-texts.ts'
+import { type ConfigText, mainText, type FoundSettings } from './config-texts.ts'
 import { type EtcdStart, etcdStarts } from './etcd-starts.ts'
 import type { HostLook, Process } from './host-look.ts'
 import type { Remark, Told } from './told.ts'
+import { attemptSettings } from '../config/config-file.ts'
 
 /** An etcd on a host, running or not. */
 export interface EtcdOnHost {
   /** The service that starts it, such as `the unit etcd.service`. */
   readonly from: string
+  /** `service` of the inventory; empty if it is of no known kind. */
+  readonly service: EtcdStart['service']
   readonly process?: Process
+  readonly dataDir: string | undefined
   /** Its settings by flag. Paths are those of the host. */
   readonly settings: ReadonlyMap<string, string>
   /** The values for the inventory, without addresses and ports. */
@@ -68,22 +72,14 @@ function etcdFrom(look: HostLook, start: EtcdStart, process: Process | undefined
       !isPod && isPath(flag) && value !== '' ? onHost(value) : value,
     ]),
   )
-  const layout = layoutOf({ look, start, process, texts, settings, onHost })
-  return {
-    from: start.from,
-    ...(process && { process }),
-    settings,
-    layout: layout.told,
-    remarks: layout.remarks,
-    wanted: [
-      ...(yaml === undefined ? [] : [['file', yaml] as const]),
-      ...layout.told.flatMap(({ key, value }): readonly Wanted[] => {
-        if (typeof value !== 'string') return []
-        if (key === 'binDir') return [['real', value]]
-        return key === 'dataDir' ? [['data', value]] : []
-      }),
-    ],
-  }
+  const { binDir, ...found } = layoutOf({ look, start, process, texts, settings, onHost })
+  const asked = [
+    ['file', yaml],
+    ['data', found.dataDir],
+    ['real', binDir],
+  ] as const
+  const wanted = asked.flatMap(([kind, path]): Wanted[] => (path === undefined ? [] : [[kind, path]]))
+  return { from: start.from, service: start.service, ...(process && { process }), settings, ...found, wanted }
 }
 
 const isPath = (flag: string): boolean => flag === 'data-dir' || flag === 'wal-dir' || isTlsPath(flag)
@@ -124,14 +120,15 @@ function layoutOf(laid: Laid) {
   const dataDir = settings.get('data-dir') ?? (process?.directory ? onHost(`${name}.etcd`) : undefined)
   const config = configOf(laid)
   const programs = programsOf(laid)
-  const told: readonly Told[] = [
+  const layout: readonly Told[] = [
     ...(Object.keys(service).length === 0 ? [] : [{ key: 'service', value: service, from }]),
     ...(config ? [{ key: 'config', value: config, from }] : []),
     ...(dataDir === undefined ? [] : [{ key: 'dataDir', value: dataDir, from: sourceOf('data-dir') }]),
     ...(walDir ? [{ key: 'walDir', value: walDir, from: sourceOf('wal-dir') }] : []),
-    ...programs,
+    ...(programs?.told ?? []),
   ]
-  return { told, remarks: remarksOf(laid, config !== undefined, programs.length > 0) }
+  const remarks = remarksOf(laid, config !== undefined, programs !== undefined)
+  return { layout, dataDir, binDir: programs?.binDir, remarks }
 }
 
 function configOf({ start: { service }, texts }: Laid) {
@@ -141,9 +138,9 @@ function configOf({ start: { service }, texts }: Laid) {
 }
 
 /** Finds the directory of etcd's programs. It may be a link to the directory of one version. */
-function programsOf({ look, start, process }: Laid): readonly Told[] {
+function programsOf({ look, start, process }: Laid) {
   // A run brings the programs to hosts with static pods.
-  if (start.service['manager'] === 'static-pod') return []
+  if (start.service['manager'] === 'static-pod') return undefined
   const inContainer = process?.container === true || start.service['manager'] === 'docker'
   const [, own] = /^(\/.*)\/etcd$/.exec((!inContainer && process?.words[0]) || '') ?? []
   const text = start.texts.map((each) => each.text).join('\n')
@@ -151,14 +148,15 @@ function programsOf({ look, start, process }: Laid): readonly Told[] {
     /(?:^\s*ExecStart=[-@:+!|]*|^\s*exec\s(?:.*\s)?)(\/\S+)\/etcd(?=[\s"']|$)/m.exec(text) ?? []
   const [usual] = look.programs
   const binDir = own ?? written ?? usual
-  if (binDir === undefined) return []
+  if (binDir === undefined) return undefined
   const from = own !== undefined ? 'the running etcd' : written !== undefined ? start.from : 'its etcdctl'
   const [, versionsDir] = /^(\/.+)\/v?\d+\.\d+[^/]*$/.exec(look.real.get(binDir) ?? '') ?? []
   const isLink = versionsDir !== undefined && look.real.get(binDir) !== binDir
-  return [
+  const told = [
     { key: 'binDir', value: binDir, from },
     ...(isLink ? [{ key: 'versionsDir', value: versionsDir, from: `the link ${binDir}` }] : []),
   ]
+  return { binDir, told }
 }
 
 function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: boolean) {
@@ -181,10 +179,11 @@ function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: bo
         seen: `${start.from} gets its settings as arguments or variables, not from a file`,
         hint: 'Quorate can look at it, back it up and restart it. To change settings or move members, give the container a file with --config-file, and name it under etcd.config.',
       },
-    !hasPrograms &&
-      manager !== 'static-pod' && {
-        seen: 'there is no etcdctl on the host',
-        hint: 'Backups need it: install etcdctl there, and name its directory as etcd.binDir.',
-      },
+    !hasPrograms && manager !== 'static-pod' && noEtcdctl,
   ].filter((remark) => remark !== false)
+}
+
+export const noEtcdctl = {
+  seen: 'there is no etcdctl on the host',
+  hint: 'Backups need it: install etcdctl there, and name its directory as etcd.binDir.',
 }

@@ -1,13 +1,13 @@
-import type { Values } from '../../../dsl/util/json.ts'
-import { attemptSettings, type ConfigText } from './config-texts.ts'
+import type { ConfigText } from './config-texts.ts'
 import type { Container, HostLook, Process, Unit } from './host-look.ts'
+import { attemptSettings } from '../config/config-file.ts'
 
 /** Something on a host that starts an etcd. */
 export interface EtcdStart {
   /** Its name in a sentence, such as `the unit etcd.service`. */
   readonly from: string
   /** `service` of the inventory. */
-  readonly service: Values
+  readonly service: Readonly<Record<string, string>>
   /** The texts that may set something, the ones that win last. */
   readonly texts: readonly ConfigText[]
   /** The arguments and variables of a container. */

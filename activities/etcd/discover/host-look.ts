@@ -44,7 +44,6 @@ export interface Process {
 
 export interface Unit {
   readonly name: string
-  readonly active: boolean
   /** The unit's file, its drop-ins, then its environment files. */
   readonly fragment: string
   readonly dropIns: readonly string[]
@@ -54,7 +53,6 @@ export interface Unit {
 export interface Container {
   readonly name: string
   readonly id: string
-  readonly running: boolean
   /** The program with its arguments. */
   readonly words: readonly string[]
   readonly variables: readonly string[]
@@ -89,10 +87,17 @@ export function hostLook(parts: readonly OutputPart[]): HostLook {
     addresses: lines('addresses'),
     processes: ofKind('process').map(([, subject, text]) => {
       const [pid = '', name = ''] = subject.split(' ')
-      return processFrom(pid, name, valuesIn(text), {
+      const values = valuesIn(text)
+      return {
+        pid,
+        name,
         words: (words.get(pid) ?? '').replace(/\n$/, '').split('\n'),
         variables: linesOf(variables.get(pid) ?? ''),
-      })
+        directory: values('directory')[0] ?? '',
+        container: values('container').length > 0,
+        supervised: values('supervised')[0] ?? '',
+        groups: values('group'),
+      }
     }),
     units: ofKind('unit').flatMap(([, name, text]) => unitFrom(name, valuesIn(text))),
     containers: ofKind('container').map(([, name, text]) => containerFrom(name, valuesIn(text))),
@@ -119,31 +124,13 @@ export function valuesIn(text: string): (name: string) => readonly string[] {
 
 type Values = ReturnType<typeof valuesIn>
 
-function processFrom(
-  pid: string,
-  name: string,
-  values: Values,
-  started: Pick<Process, 'words' | 'variables'>,
-): Process {
-  return {
-    pid,
-    name,
-    ...started,
-    directory: values('directory')[0] ?? '',
-    container: values('container').length > 0,
-    supervised: values('supervised')[0] ?? '',
-    groups: values('group'),
-  }
-}
-
-/** Source: systemctl(1), `show`; a unit without a file has the LoadState `not-found`. */
+/** Source: systemctl(1), `show`; a unit that does not exist has no FragmentPath. */
 function unitFrom(name: string, values: Values): readonly Unit[] {
   const fragment = values('FragmentPath')[0] ?? ''
   if (fragment === '') return []
   return [
     {
       name,
-      active: /^(active|activating|reloading)$/.test(values('ActiveState')[0] ?? ''),
       fragment,
       dropIns: values('DropInPaths').flatMap((paths) => paths.split(' ').filter(Boolean)),
       environmentFiles: values('EnvironmentFiles').map((file) => file.replace(/ \(ignore_errors=\w+\)$/, '')),
@@ -155,7 +142,6 @@ function containerFrom(name: string, values: Values): Container {
   return {
     name: name.replace(/^\//, ''),
     id: values('id')[0] ?? '',
-    running: /^(running|restarting|paused)$/.test(values('state')[0] ?? ''),
     words: [...values('path'), ...values('word')],
     variables: values('variable'),
     mounts: values('mount').flatMap((mount) => {

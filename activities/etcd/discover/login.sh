@@ -7,7 +7,6 @@
 . ./look-functions.sh
 part login
 echo "id=$(id -u)"
-echo "user=$(id -un)"
 echo "home=$HOME"
 echo "name=$(uname -n)"
 echo "system=$(uname -s)"

@@ -40,7 +40,7 @@ if [ -d /run/systemd/system ]; then
   for unit in $(printf '%s\n' $units | sort -u); do
     case $unit in *@.service | docker.service | containerd.service | kubelet.service | ssh*) continue ;; esac
     part "unit $unit"
-    shown=$(systemctl show --property=LoadState,ActiveState,FragmentPath,DropInPaths,EnvironmentFiles "$unit" 2>/dev/null)
+    shown=$(systemctl show --property=FragmentPath,DropInPaths,EnvironmentFiles "$unit" 2>/dev/null)
     printf '%s\n' "$shown"
     printf '%s\n' "$shown" | sed -n 's/^EnvironmentFiles=//p' | sed 's/ (ignore_errors=[a-z]*)$//' |
       while IFS= read -r path; do file file "$path"; done
@@ -53,8 +53,7 @@ if command -v docker >/dev/null 2>&1 && [ -S /run/docker.sock ]; then
     # shellcheck disable=SC2086 # The list is split into IDs.
     [ -z "$containers" ] || docker inspect --type container --format '{{"\n\001"}}container {{.Name}}
 id={{.Id}}
-path={{.Path}}
-state={{.State.Status}}{{range .Args}}
+path={{.Path}}{{range .Args}}
 word={{.}}{{end}}{{range .Config.Env}}
 variable={{.}}{{end}}{{range .Mounts}}
 mount={{.Source}}{{"\t"}}{{.Destination}}{{end}}

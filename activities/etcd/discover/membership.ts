@@ -1,15 +1,14 @@
-import { z } from 'zod'
+import { parsePeerMembers } from '../config/peer-membership.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import { jsonIn } from '../../common/as-json.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
 import { type OutputPart, partsOf } from './host-look.ts'
+import { hostnameOf, urlsIn } from '../settings/urls.ts'
 
 export interface FoundMember {
   /** "" for a member that was added and never started. */
   readonly name: string
   readonly peerUrls: readonly string[]
   readonly clientUrls: readonly string[]
-  readonly learner: boolean
 }
 
 export interface FoundMembership {
@@ -21,20 +20,15 @@ export interface FoundMembership {
 /** The arguments of ask-members.sh for a running etcd. */
 export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
   const file = (flag: string) => settings.get(flag) ?? ''
-  const listening = urlsOf(settings.get('listen-client-urls'))
+  const listening = urlsIn(settings.get('listen-client-urls'))
   // A member may advertise an address on which it does not listen.
-  const onlyLocal = listening.length > 0 && listening.every(isLocal)
-  const [client = ''] = onlyLocal ? listening : urlsOf(settings.get('advertise-client-urls'))
-  const [peer = ''] = urlsOf(settings.get('initial-advertise-peer-urls'))
+  const onlyLocal = listening.length > 0 && listening.map(hostnameOf).every(isLoopback)
+  const [client = ''] = onlyLocal ? listening : urlsIn(settings.get('advertise-client-urls'))
+  const [peer = ''] = urlsIn(settings.get('initial-advertise-peer-urls'))
   const files = ['trusted-ca-file', 'cert-file', 'key-file']
   const peerFiles = ['peer-trusted-ca-file', 'peer-cert-file', 'peer-key-file']
   return [client, peer, ...files.map(file), ...peerFiles.map(file)]
 }
-
-const isLocal = (url: string): boolean => URL.canParse(url) && isLoopback(new URL(url).hostname)
-
-export const urlsOf = (list: string | undefined): readonly string[] =>
-  (list ?? '').split(',').flatMap((url) => (url.trim() === '' ? [] : [url.trim()]))
 
 /** Reads the answer of ask-members.sh. Undefined if the member did not answer. */
 export function membershipIn(output: string): FoundMembership | undefined {
@@ -42,35 +36,20 @@ export function membershipIn(output: string): FoundMembership | undefined {
   return answers.length === 0 ? undefined : { members: answers, certain: true }
 }
 
-const json = z.array(
-  z.object({
-    name: z.string().default(''),
-    peerURLs: z.array(z.string()),
-    clientURLs: z.array(z.string()).nullish(),
-    isLearner: z.boolean().default(false),
-  }),
-)
-
-/** Source: etcd 3.4 to 3.7, `makeMemberListTable` in etcdctl, and the JSON names of `membership.Member`. */
+/** Source: etcd 3.4 to 3.7, `makeMemberListTable` in etcdctl. */
 function membersOf([kind, , text]: OutputPart): readonly FoundMember[] | undefined {
-  if (kind === 'json')
-    return json.safeParse(jsonIn(text)).data?.map(({ name, peerURLs, clientURLs, isLearner }) => ({
-      name,
-      peerUrls: peerURLs,
-      clientUrls: clientURLs ?? [],
-      learner: isLearner,
-    }))
+  if (kind === 'json') return parsePeerMembers(text)
   if (kind !== 'lines') return undefined
   return text.split('\n').flatMap((line) => {
-    const [id = '', , name = '', peers, clients, learner] = line.split(', ')
+    const [id = '', , name = '', peers, clients] = line.split(', ')
     if (!/^[0-9a-f]+$/.test(id)) return []
-    return [{ name, peerUrls: urlsOf(peers), clientUrls: urlsOf(clients), learner: learner === 'true' }]
+    return [{ name, peerUrls: urlsIn(peers), clientUrls: urlsIn(clients) }]
   })
 }
 
 /** Returns the membership that the settings of an etcd name. It may be older than the present one. */
 export function membershipWritten({ settings }: EtcdOnHost): FoundMembership {
-  const pairs = urlsOf(settings.get('initial-cluster')).map((pair) => /^([^=]*)=(.*)$/.exec(pair) ?? [])
+  const pairs = urlsIn(settings.get('initial-cluster')).map((pair) => /^([^=]*)=(.*)$/.exec(pair) ?? [])
   const names = [...new Set(pairs.flatMap(([, name]) => (name === undefined ? [] : [name])))]
   const own = settings.get('name')
   return {
@@ -78,8 +57,7 @@ export function membershipWritten({ settings }: EtcdOnHost): FoundMembership {
     members: names.map((name) => ({
       name,
       peerUrls: pairs.flatMap(([, of, url]) => (of === name && url !== undefined ? [url] : [])),
-      clientUrls: name === own ? urlsOf(settings.get('advertise-client-urls')) : [],
-      learner: false,
+      clientUrls: name === own ? urlsIn(settings.get('advertise-client-urls')) : [],
     })),
   }
 }

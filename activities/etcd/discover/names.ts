@@ -55,7 +55,7 @@ export function clusterNames(
 function usualName({ seats }: SeenCluster): string {
   const etcd = seats.find((seat) => seat.etcd !== undefined)?.etcd
   if (etcd?.inside !== undefined) return etcd.inside.toLowerCase()
-  if (etcd?.from.startsWith('the static pod') === true) return 'kubernetes'
-  const [, unit = 'etcd'] = /^the unit (.+)\.service$/.exec(etcd?.from ?? '') ?? []
+  if (etcd?.service['manager'] === 'static-pod') return 'kubernetes'
+  const [, unit = 'etcd'] = /^(.+)\.service$/.exec(etcd?.service['unit'] ?? '') ?? []
   return unit.replace(/@/g, '-')
 }

@@ -1,6 +1,6 @@
-import { attemptSettings } from './config-texts.ts'
-import type { EtcdOnHost } from './etcd-on-host.ts'
+import { type EtcdOnHost, noEtcdctl } from './etcd-on-host.ts'
 import type { HostLook } from './host-look.ts'
+import { attemptSettings } from '../config/config-file.ts'
 
 /**
  * Finds the etcd that k3s or RKE2 runs. They write its configuration anew at each start, so Quorate must not change it:
@@ -18,16 +18,19 @@ export function rancherEtcds({ rancher, processes, programs }: HostLook): readon
     )
     const from = `the configuration of ${inside}`
     const [binDir] = programs
+    const dataDir = settings.get('data-dir')?.value ?? ''
     return [
       {
         from,
         inside,
+        dataDir,
+        service: { manager: 'script' },
         ...(process && { process }),
         settings: new Map([...settings].map(([flag, { value }]) => [flag, value])),
         layout: [
           { key: 'service', value: untouchable(inside, unit), from },
           { key: 'config', value: { format: 'yaml', path }, from },
-          { key: 'dataDir', value: settings.get('data-dir')?.value ?? '', from: path },
+          { key: 'dataDir', value: dataDir, from: path },
           ...(binDir === undefined ? [] : [{ key: 'binDir', value: binDir, from: 'its etcdctl' }]),
         ],
         remarks: [
@@ -35,14 +38,7 @@ export function rancherEtcds({ rancher, processes, programs }: HostLook): readon
             seen: `${inside} runs etcd and manages it itself`,
             hint: `Quorate can look at it (etcd-inspect) and, with etcdctl on the host, back it up (etcd-backup). For everything else use ${inside} itself, such as \`${inside.toLowerCase()} etcd-snapshot\`.`,
           },
-          ...(binDir === undefined
-            ? [
-                {
-                  seen: 'there is no etcdctl on the host',
-                  hint: 'Backups by Quorate need it: install etcdctl there, and name its directory as etcd.binDir.',
-                },
-              ]
-            : []),
+          ...(binDir === undefined ? [noEtcdctl] : []),
         ],
         wanted: [],
       } satisfies EtcdOnHost,

@@ -1,7 +1,7 @@
 import type { Values } from '../../../dsl/util/json.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { type AskedHost, hostnameOf, type SeenCluster } from './clusters.ts'
-import { urlsOf } from './membership.ts'
+import { urlsIn } from '../settings/urls.ts'
 
 /** Other systems that name the members of a cluster: HAProxy back ends and API servers. Pure. */
 export function systemsAround(cluster: SeenCluster, hosts: readonly AskedHost[]) {
@@ -38,7 +38,7 @@ function apiServersOf(
 ): readonly Values[] {
   const namesMembers = (text: string): boolean => {
     const [, servers] = /--etcd-servers[=\s]+["']?([^\s"']+)/.exec(text) ?? []
-    return urlsOf(servers).some(
+    return urlsIn(servers).some(
       (url) => endpoints.has(url.replace(/^\w+:\/\//, '')) || (hasMember && isLoopback(hostnameOf(url))),
     )
   }

@@ -1,10 +1,11 @@
 import { z } from 'zod'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type DataPlace, logApart, logWithin } from '../../host/files/names.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type Identity, readIdentity } from './wal-head.ts'
+import { readOutput } from './ask.ts'
 
 /** A data directory on a host. */
 export interface DataDirectory {
@@ -41,16 +42,9 @@ export interface DataDirectories {
 /** Finds etcd's data directory on a host, and the directories that Quorate keeps beside or inside it. */
 export async function readDataDirectories(host: RemoteHost, place: DataPlace): Promise<DataDirectories> {
   const { dataDir } = place
-  const exited = await host.exec({
-    reads: true,
-    // The output contains the beginning of a segment, which may include keys and values.
-    prints: 'data',
-    argv: ['sh', '-c', listScript, 'sh', dataDir, logWithin(place), logApart(place) ?? ''],
-    privileged: true,
-  })
-  if (exited.code !== 0)
-    throw new ActionError(`${dataDir} on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  const found = exited.stdout
+  const words = [dataDir, logWithin(place), logApart(place) ?? '']
+  // The output contains the beginning of a segment, which may include keys and values.
+  const found = (await readOutput(host, dataDir, listScript, words, { prints: 'data' }))
     .split('\n')
     .filter(Boolean)
     .map((text) => parseLine(text, host.name))
@@ -75,18 +69,10 @@ export function isClosed({ inPlace }: DataDirectories, host: string): Answer {
 
 /** Finds the end of the log in a directory. Reads its newest segment. */
 export async function logEnd(host: RemoteHost, path: string): Promise<LogEnd> {
-  const { code, stdout, stderr } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', logEndScript, 'sh', path],
-    privileged: true,
-    timeoutMs: 60_000,
-  })
-  const [segment = '', written = ''] = stdout.trim().split(/\s+/)
-  if (code !== 0 || !/^\d+$/.test(written)) {
-    throw new ActionError(
-      `The log ${path} on ${host.name} could not be read: ${stderr.trim() || 'no segment'}.`,
-    )
-  }
+  const output = await readOutput(host, `The log ${path}`, logEndScript, [path], { timeoutMs: 60_000 })
+  const [segment = '', written = ''] = output.trim().split(/\s+/)
+  if (!/^\d+$/.test(written))
+    throw new ActionError(`The log ${path} on ${host.name} could not be read: no segment.`)
   return { segment, written: Number(written) }
 }
 

@@ -3,6 +3,7 @@ import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { diskFunctions } from '../../host/inspect/disk.ts'
+import { askScript } from './ask.ts'
 
 /** Facts about a host that matter for running etcd there. */
 export interface HostFacts {
@@ -21,8 +22,7 @@ export interface HostFacts {
 }
 
 export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayout): Promise<HostFacts> {
-  const argv = ['sh', '-c', factsScript, 'sh', dataDir, binDir, host.workDir]
-  const exited = await host.exec({ reads: true, argv, privileged: true })
+  const exited = await askScript(host, factsScript, [dataDir, binDir, host.workDir])
   const lines = exited.stdout.split('\n')
   const facts = new Map(
     lines.map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
@@ -50,12 +50,8 @@ export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdL
 
 /** Returns the size on disk of the data in a directory, in bytes. */
 export async function readDiskUsage(host: RemoteHost, path: string): Promise<number> {
-  const exited = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`, 'sh', path],
-    privileged: true,
-    timeoutMs: 60_000,
-  })
+  const script = `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`
+  const exited = await askScript(host, script, [path], { timeoutMs: 60_000 })
   const kib = /^\d+/.exec(exited.stdout)?.[0]
   // The exit code does not matter: du reports an error for files that a running etcd deletes, and counts the rest.
   if (kib !== undefined) return Number(kib) * 1024

@@ -7,6 +7,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type DataPlace, logOf } from '../../host/files/names.ts'
 import type { Identity } from './wal-head.ts'
+import { askScript } from './ask.ts'
 
 /**
  * A note on a host says that a run stopped the member there, and in which state its log was. With the note, the run may
@@ -39,8 +40,7 @@ export async function checkLastRanHere(
   const { memberId, clusterId } = inPlace.identity
   if (memberId !== noted.memberId || clusterId !== noted.clusterId) return false
   if ('end' in noted) return compareLogEnds(await logEnd(host, inPlace.log), noted.end) === 0
-  const argv = ['sh', '-c', `${noteStop}log_state "$1"`, 'sh', inPlace.log]
-  return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim() === noted.log
+  return (await askScript(host, `${noteStop}log_state "$1"`, [inPlace.log])).stdout.trim() === noted.log
 }
 
 /** Returns the path of the note. `dir.setAside` deletes the note, because it describes the data that it renames. */

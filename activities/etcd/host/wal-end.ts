@@ -3,6 +3,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readBytes } from '../../host/ssh/streams.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { fieldsOf, frameAt, recordOf } from './wal-head.ts'
+import { askScript } from './ask.ts'
 
 /** The end of a member's write-ahead log, in terms of Raft. */
 export interface WalEnd {
@@ -16,11 +17,7 @@ export interface WalEnd {
 
 /** Reads the end of the log in a directory. Throws `ActionError` if there is no log. */
 export async function readWalEnd(host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> {
-  const { code, stdout } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', newestScript, 'sh', log],
-    privileged: true,
-  })
+  const { code, stdout } = await askScript(host, newestScript, [log])
   const path = stdout.trim()
   if (code !== 0 || path === '') throw new ActionError(`${log} on ${host.name} contains no log.`)
   const reader = walReader(path)

@@ -28,6 +28,7 @@ export function docker({ container }: DockerService): ServiceManager {
     owner: (dataDir) => run(scripts.owner, dataDir),
     mounts: run(scripts.mounts),
     startSources: run(scripts.sources),
+    version: run(scripts.version),
     programsInImage: true,
     hasFixedImage: true,
   }
@@ -44,4 +45,5 @@ const scripts = {
   owner: shellScript('etcd/managers/docker/owner.sh'),
   mounts: shellScript('etcd/managers/docker/mounts.sh'),
   sources: shellScript('etcd/managers/docker/sources.sh'),
+  version: shellScript('etcd/managers/docker/version.sh'),
 }

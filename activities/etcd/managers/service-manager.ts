@@ -40,6 +40,8 @@ interface ServiceSources {
   readonly settings?: (config: EtcdConfig) => readonly SettingsSource[]
   /** Prints what would be started, with the functions of sources-functions.sh. The caller adds their arguments. */
   readonly startSources: ServiceCommand
+  /** Prints `etcd --version` of the etcd that it will start. Missing if `startSources` or `binDir` tells that. */
+  readonly version?: ServiceCommand
   /** The arguments of the start command, if the inventory has them. They may hold settings. */
   readonly startArguments?: string
 }

@@ -3,12 +3,21 @@ import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
 import { settleMs } from '../guard/member-change.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import { minorOf } from '../client/versions.ts'
+import { inspectMembers } from '../upgrade/members-now.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  action: z.enum(['validate', 'enable', 'cancel']).describe('What to do'),
+  version: z
+    .string()
+    .regex(/^(3\.\d+(\.\d+)?)?$/)
+    .default('')
+    .describe('The target version, such as 3.5.35. Only its minor version counts. Not needed for cancel'),
+})
+type Input = z.output<typeof input>
 
 export const downgrade = defineAction({
   name: 'etcd.downgrade',
@@ -16,15 +25,7 @@ export const downgrade = defineAction({
   doc: "Prepares a downgrade by one minor version (enable), cancels it (cancel), or checks that etcd would allow it (validate). After enable, every member converts its data to the lower version within seconds. Wait for each member's storageVersion before you replace a program. If a call times out, the members are asked for the result. Does nothing if the downgrade is already enabled or cancelled.",
   effect: 'change',
   subject: ['action', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    action: z.enum(['validate', 'enable', 'cancel']).describe('What to do'),
-    version: z
-      .string()
-      .regex(/^(3\.\d+(\.\d+)?)?$/)
-      .default('')
-      .describe('The target version, such as 3.5.35. Only its minor version counts. Not needed for cancel'),
-  }),
+  input,
   output: z.strictObject({
     downgradeTo: z
       .string()
@@ -44,7 +45,7 @@ export const downgrade = defineAction({
     },
   ],
   run: async (asked, context) => {
-    const { cluster, action } = asked
+    const { action } = asked
     const { endpoint, downgradeTo: before, target } = await plannedDowngrade(asked, context)
     const options = { timeoutMs: answerMs, signal: context.signal }
     if (action === 'validate') {
@@ -56,19 +57,13 @@ export const downgrade = defineAction({
       await endpoint.downgrade(action, target, options)
     } catch (error) {
       if (!(error instanceof EtcdError) || !(error.ambiguous || isDone(error, action))) throw error
-      await settle(context, { cluster, action, target }, error)
+      await settle(context, asked, target, error)
     }
     return { downgradeTo: target, changed: true }
   },
 })
 
-interface DowngradeRequest {
-  readonly cluster: string
-  readonly action: 'validate' | 'enable' | 'cancel'
-  readonly version: string
-}
-
-async function plannedDowngrade({ cluster, action, version }: DowngradeRequest, context: ActionContext) {
+async function plannedDowngrade({ cluster, action, version }: Input, context: ActionContext) {
   if (action !== 'cancel' && version === '')
     throw new RefusedError(`The action "${action}" needs a version.`, { precondition: 'downgrade-possible' })
   const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`
@@ -82,20 +77,12 @@ async function plannedDowngrade({ cluster, action, version }: DowngradeRequest, 
   return { ...current, target }
 }
 
-interface Current {
-  /** The member to send the call to: the leader if possible. */
-  readonly endpoint: EtcdEndpoint
-  readonly downgradeTo: string
-}
-
 /**
- * Finds a member of 3.6 or later and the target of an enabled downgrade. A member of 3.5 accepts the call but never
- * answers, and does not report a downgrade (observed with 3.5.35 in a cluster of 3.6.16).
+ * Finds a member of 3.6 or later, the leader if possible, and the target of an enabled downgrade. A member of 3.5 accepts
+ * the call but never answers, and does not report a downgrade (observed with 3.5.35 in a cluster of 3.6.16).
  */
-async function currentDowngrade(context: ActionContext, name: string): Promise<Current> {
-  const etcd = context.cluster(name)
-  const cluster = clusterNamed(context.inventory, name)
-  const seen = await inspectCluster(cluster, etcd, { hash: false, signal: context.signal })
+async function currentDowngrade(context: ActionContext, name: string) {
+  const seen = await inspectMembers(context, name)
   const able = seen.members
     .filter((member) => member.reachable && !member.isLearner && minorOf(member.version) >= 6)
     .toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader))
@@ -107,18 +94,12 @@ async function currentDowngrade(context: ActionContext, name: string): Promise<C
     )
   }
   return {
-    endpoint: etcd.endpoint(first.host),
+    endpoint: context.cluster(name).endpoint(first.host),
     downgradeTo: able.find((member) => member.downgradeTo !== '')?.downgradeTo ?? '',
   }
 }
 
-interface Request {
-  readonly cluster: string
-  readonly action: 'enable' | 'cancel'
-  readonly target: string
-}
-
-function isDone({ words }: EtcdError, action: Request['action']): boolean {
+function isDone({ words }: EtcdError, action: Input['action']): boolean {
   return words.includes(action === 'cancel' ? 'no inflight downgrade' : 'downgrade job in progress')
 }
 
@@ -126,7 +107,7 @@ function isDone({ words }: EtcdError, action: Request['action']): boolean {
 const answerMs = 15_000
 
 /** Checks the result of a call that was not answered. */
-async function settle(context: ActionContext, { cluster, action, target }: Request, cause: EtcdError) {
+async function settle(context: ActionContext, { cluster, action }: Input, target: string, cause: EtcdError) {
   await sleep(settleMs, undefined, { signal: context.signal })
   const { downgradeTo } = await currentDowngrade(context, cluster)
   if (downgradeTo === target) return

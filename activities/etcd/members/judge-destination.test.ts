@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { HostFacts } from '../host/facts.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
+import { no, yes } from '../../common/answer.ts'
 
 const mib = 1024 * 1024
 const facts: HostFacts = {
@@ -33,32 +34,33 @@ const layout: EtcdLayout = {
 }
 const { etcdutl: _, ...withoutEtcdutl } = facts
 
+const clock = { ms: 0, withinMs: 1 }
+const place = { path: '/data', bytes: 100 * mib, facts }
+const inPlace = { path: '/data', log: '/log', open: 'no', empty: false } as const
+
 const fine: Destination = {
-  member: 'm1',
   host: 'new',
-  from: 'old',
   layout,
   facts,
-  sourceFacts: facts,
-  dataBytes: 100 * mib,
+  version: '3.6.16',
+  source: { host: 'old', facts, clock, version: '3.6.16' },
+  places: [place],
   freeFactor: 1.2,
-  leftovers: [],
+  dirs: { aside: [] },
   ports: ['closed', 'closed'],
-  clockSkewMs: 3,
-  clockWithinMs: 2,
-  certificates: [],
-  configuration: [],
+  clock: { ms: 3, withinMs: 1 },
+  obstacles: [],
   silent: [],
-  logs: [],
-  ways: { out: [{ peer: 'p', state: 'open' }], back: [{ peer: 'p', state: 'open' }] },
+  unreached: [],
+  blocked: [],
 }
 
-test('a host with all that is needed has no problem', () => expect(judgeDestination(fine)).toEqual([]))
-
-test('an empty data directory is no problem', () => {
-  const inPlace = { path: '/data', log: '/log', open: 'no', empty: true } as const
-  expect(judgeDestination({ ...fine, inPlace })).toEqual([])
-})
+test.each<[string, Partial<Destination>]>([
+  ['a host with all that is needed', {}],
+  ['an empty data directory', { dirs: { aside: [], inPlace: { ...inPlace, empty: true } } }],
+  ['an old etcd in binDir that the service does not start', { facts: { ...facts, etcd: '3.5.35' } }],
+  ['another version that the run replaces', { version: '3.5.35', outlook: { changes: true, answer: yes } }],
+])('%s is no problem', (_what, over) => expect(judgeDestination({ ...fine, ...over })).toEqual([]))
 
 test.each<[string, Partial<Destination>, string]>([
   [
@@ -66,75 +68,90 @@ test.each<[string, Partial<Destination>, string]>([
     { silent: [{ host: 'h5', why: 'no route' }] },
     'h5 does not answer (no route), and may have data of the member. etcd would not be started on new. Bring h5 back. If it will certainly never start again, remove it from the inventory.',
   ],
-  ['a wrong certificate', { certificates: ['It names another.'] }, 'It names another.'],
+  ['a wrong certificate', { obstacles: ['It names another.'] }, 'It names another.'],
   [
     'another architecture',
     { facts: { ...facts, system: 'Linux aarch64' } },
     'new is Linux aarch64 and old is Linux x86_64. Data can only move between hosts with the same system.',
   ],
   [
-    'another version',
-    { facts: { ...facts, etcd: '3.6.15' } },
-    'new has etcd 3.6.15 in /bin, and the member runs 3.6.16. Install the same version.',
+    'a service that starts another version than the one in binDir',
+    { version: '3.5.35' },
+    'new would start etcd 3.5.35, and the member runs 3.6.16. Install the same version.',
   ],
+  [
+    'a service whose version is unknown',
+    { version: '' },
+    'new would start an unknown version of etcd, and the member runs 3.6.16. Install the same version.',
+  ],
+  [
+    'a member whose version is unknown',
+    { source: { ...fine.source, version: '' } },
+    'The version of etcd on old is unknown, so the versions cannot be compared. Correct binDir or service in the inventory.',
+  ],
+  ['a version that cannot be had', { outlook: { changes: false, answer: no('Too old.') } }, 'Too old.'],
   ['a missing program', { facts: withoutEtcdutl }, 'new has no etcdutl in /bin: install version 3.6.16.'],
   [
     'data already there',
-    {
-      inPlace: {
-        path: '/data',
-        log: '/log',
-        open: 'no',
-        empty: false,
-        identity: { memberId: 'bb', clusterId: 'cc' },
-      },
-    },
+    { dirs: { aside: [], inPlace: { ...inPlace, identity: { memberId: 'bb', clusterId: 'cc' } } } },
     'new already has a data directory of member bb at /data. Set it aside or choose another host.',
   ],
   [
+    'data that cannot be read',
+    { dirs: { aside: [], inPlace: { ...inPlace, unreadable: 'No disk.' } } },
+    'No disk.',
+  ],
+  [
     'too little disk',
-    { facts: { ...facts, freeBytes: 119 * mib } },
-    'new has 119 MiB free, and 120 MiB are needed (1.2 times the 100 MiB of the member). Free some disk space.',
+    { places: [{ ...place, facts: { ...facts, freeBytes: 119 * mib } }] },
+    'new has 119 MiB free for /data, and needs 120 MiB: free some disk space.',
+  ],
+  [
+    'no room for a separate log',
+    { places: [place, { ...place, path: '/wal/etcd', facts: { ...facts, freeBytes: 50 * mib } }] },
+    'new has 50 MiB free for /wal/etcd, and needs 120 MiB: free some disk space.',
+  ],
+  [
+    'a missing parent directory',
+    { places: [{ ...place, facts: { ...facts, parent: 'absent' } }] },
+    "new has no parent directory for /data. Create it, with etcd's user as owner.",
+  ],
+  [
+    'a read-only work directory',
+    {
+      places: ['/data', '/wal'].map((path) => ({ ...place, path, facts: { ...facts, workDir: 'readOnly' } })),
+    },
+    'Quorate may not write to its work directory on new: correct workDir in the inventory.',
   ],
   [
     'a taken port',
     { ports: ['closed', 'open'] },
-    'Another process listens on the peer port 2380 of new. End it, or correct the port in the inventory.',
+    'A process listens on port 2380 of new: stop it, or correct the ports in the inventory.',
   ],
   [
     'ports that cannot be tried',
     { ports: ['unknown', 'unknown'] },
-    'new has no program that can test a port. Install bash, nc, python3 or perl.',
+    'new has no program to check a port with: install bash, nc, python3 or perl.',
   ],
   [
     'a clock that is ahead',
-    { clockSkewMs: 1500 },
-    'The clock of new is 1500 ms ahead of that of old. At most 1 s is allowed. Set the clock (NTP).',
+    { clock: { ...clock, ms: 1500 } },
+    'The clock of new is 1500 ms ahead of that of old, and at most 1 s is allowed: synchronize it (NTP).',
   ],
   [
     'a clock that is behind',
-    { clockSkewMs: -1500 },
-    'The clock of new is 1500 ms behind that of old. At most 1 s is allowed. Set the clock (NTP).',
+    { clock: { ...clock, ms: -1500 } },
+    'The clock of new is 1500 ms behind that of old, and at most 1 s is allowed: synchronize it (NTP).',
   ],
   [
     'a peer out of reach',
-    { ways: { out: [{ peer: 'p', state: 'closed' }], back: [] } },
+    { unreached: ['p'] },
     'new cannot connect to the peer port of p. Open the port in the firewall.',
   ],
   [
     "being out of a peer's reach",
-    { ways: { out: [], back: [{ peer: 'p', state: 'closed' }] } },
+    { blocked: ['p'] },
     'p cannot connect to the peer port 2380 of new, although it is open there. Open the port in the firewall.',
-  ],
-  [
-    'a port that cannot be listened on',
-    { ways: { out: [], cannotListen: 'Nothing can listen.' } },
-    'Nothing can listen.',
-  ],
-  [
-    'no room for a separate log',
-    { log: { path: '/wal/etcd', bytes: 100 * mib, freeBytes: 50 * mib, parent: 'writable' } },
-    'new has 50 MiB free for /wal/etcd, and 120 MiB are needed (1.2 times the 100 MiB of the member). Free some disk space.',
   ],
 ])('%s is one problem, reported with what to do', (_what, over, problem) => {
   expect(judgeDestination({ ...fine, ...over })).toEqual([problem])

@@ -1,14 +1,15 @@
 import { z } from 'zod'
 import { leaderMoved } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { EtcdError } from '../client/errors.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
+import { leaderHost, inspectMembers } from '../upgrade/members-now.ts'
+import { yes } from '../../common/answer.ts'
+import { answerOf } from '../../common/answer-of.ts'
 
 export const leaderMove = defineAction({
   name: 'etcd.leader.move',
@@ -36,7 +37,7 @@ export const leaderMove = defineAction({
       ...ofTheMembership,
       check: async ({ cluster, from }, context) => {
         const seen = await look(cluster, context)
-        return seen.leader !== from || successor(seen, from) ? yes : no(noSuccessor(cluster, seen))
+        return seen.leader === from ? answerOf(async () => successor(cluster, seen)) : yes
       },
     },
   ],
@@ -46,31 +47,28 @@ export const leaderMove = defineAction({
     if (seen.leader !== '' && seen.leader !== from) return { leader: seen.leader, moved: false }
     if (seen.leader === '')
       throw new ActionError(`${cluster} has no leader to move: ${seen.problems.join(' ')}`)
-    await handOver(cluster, seen, from, context)
+    await handOver(cluster, seen, context)
     return { leader: await newLeader(cluster, from, context), moved: true }
   },
 })
 
-/** Returns the healthy voter with the smallest lag, without considering the member `but`. */
-function successor(seen: Inspection, but: string): MemberView | undefined {
-  const candidates = seen.members.filter(
-    (member) => member.healthy && !member.isLearner && member.name !== but,
+/** Returns the healthy follower with the smallest lag. Throws `RefusedError` if there is none. */
+function successor(cluster: string, { members, leader, problems }: Inspection): MemberView {
+  const [best] = members
+    .filter(({ healthy, isLearner, name }) => healthy && !isLearner && name !== leader)
+    .toSorted((a, b) => b.appliedIndex - a.appliedIndex || (a.name < b.name ? -1 : 1))
+  if (best) return best
+  throw new RefusedError(
+    `${cluster} has no other healthy member that could lead. ${problems.join(' ')}`.trim(),
+    {
+      precondition: 'successor-exists',
+    },
   )
-  return candidates.toSorted((a, b) => b.appliedIndex - a.appliedIndex || (a.name < b.name ? -1 : 1))[0]
 }
 
-const noSuccessor = (cluster: string, { problems }: Inspection): string =>
-  `${cluster} has no other healthy member that could lead. ${problems.join(' ')}`.trim()
-
-async function handOver(
-  cluster: string,
-  seen: Inspection,
-  from: string,
-  context: ActionContext,
-): Promise<void> {
-  const to = successor(seen, from)
-  if (!to) throw new RefusedError(noSuccessor(cluster, seen), { precondition: 'successor-exists' })
-  const leading = context.cluster(cluster).endpoint(seen.byName[from]?.host ?? '')
+async function handOver(cluster: string, seen: Inspection, context: ActionContext): Promise<void> {
+  const to = successor(cluster, seen)
+  const leading = context.cluster(cluster).endpoint(leaderHost(seen) ?? '')
   try {
     await leading.moveLeader(to.id, { signal: context.signal })
   } catch (error) {
@@ -94,11 +92,5 @@ function newLeader(cluster: string, from: string, context: ActionContext): Promi
   })
 }
 
-function look(cluster: string, context: ActionContext): Promise<Inspection> {
-  return inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
-    hash: false,
-    // A member with a full database can still be the leader.
-    tolerate: ['NOSPACE'],
-    signal: context.signal,
-  })
-}
+/** A member with a full database can still be the leader. */
+const look = (cluster: string, context: ActionContext) => inspectMembers(context, cluster, ['NOSPACE'])

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { memberAdded } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { EtcdMember } from '../client/answers.ts'
@@ -18,6 +17,18 @@ import {
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { peerUrlList } from './peer-url-list.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  member: z.string().describe('The name of the new member'),
+  host: z.string().describe('The host that it will run on'),
+  learner: z.boolean().default(true).describe('Add it as a learner, which must be promoted before it votes'),
+  peerUrls: peerUrlList.describe(
+    'Its peer URLs, such as those of the member that it replaces on the same host; none by default',
+  ),
+})
+type Input = z.output<typeof input>
 
 export const memberAdd = defineAction({
   name: 'etcd.member.add',
@@ -25,18 +36,7 @@ export const memberAdd = defineAction({
   doc: 'Adds a member with the peer URL of a host to the membership. The URL has the scheme of the other peers. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used.',
   effect: 'change',
   subject: ['member', 'host'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    member: z.string().describe('The name of the new member'),
-    host: z.string().describe('The host that it will run on'),
-    learner: z
-      .boolean()
-      .default(true)
-      .describe('Add it as a learner, which must be promoted before it votes'),
-    peerUrls: peerUrlList.describe(
-      'Its peer URLs, such as those of the member that it replaces on the same host; none by default',
-    ),
-  }),
+  input,
   output: z.strictObject({
     id: z.string().describe('ID of the added member, lower-case hex'),
     member: z.string().describe('The name of the new member'),
@@ -57,15 +57,11 @@ export const memberAdd = defineAction({
       requires: 'No member has the name or a peer URL of the new one, and all other members have started.',
       inputs: ['cluster', 'member', 'host', 'learner', 'peerUrls'],
       ...ofTheMembership,
-      check: async (asked, context) => {
-        const { why } = await plannedAddition(asked, context)
-        return why === undefined ? yes : no(why)
-      },
+      check: unlessRefused(plannedAddition),
     },
   ],
   run: async (asked, context) => {
-    const { voices, before, wanted, own, why } = await plannedAddition(asked, context)
-    if (why !== undefined) throw new RefusedError(why, { precondition: 'member-addable' })
+    const { voices, before, wanted, own } = await plannedAddition(asked, context)
     if (own) return output(own, before, wanted, true)
     await guardAddition(context, { cluster: asked.cluster, member: asked.member, learner: asked.learner })
     const { added, members } = await addedBy(voices, wanted)
@@ -73,25 +69,14 @@ export const memberAdd = defineAction({
   },
 })
 
-interface Addition {
-  readonly cluster: string
-  readonly member: string
-  readonly host: string
-  readonly learner: boolean
-  readonly peerUrls: readonly string[]
-}
-
 interface Wanted {
   readonly member: string
   readonly urls: readonly string[]
   readonly learner: boolean
 }
 
-/** `own` is the member with one of the URLs. Without a reason against the addition, an earlier attempt has added it. */
-async function plannedAddition(
-  { cluster, member, host, learner, peerUrls }: Addition,
-  context: ActionContext,
-) {
+/** `own` is the member that an earlier attempt has added. Throws `RefusedError` if the member cannot be added. */
+async function plannedAddition({ cluster, member, host, learner, peerUrls }: Input, context: ActionContext) {
   const voices = voicesBut(context, cluster, member)
   const layout = layoutOn(voices.cluster, host)
   const before = (await readMembershipNow(voices)).members
@@ -102,7 +87,9 @@ async function plannedAddition(
   const wanted = { member, learner, urls }
   const own = before.find((other) => other.peerUrls.some((url) => urls.includes(url)))
   const others = before.filter((other) => other !== own)
-  return { voices, before, wanted, own, why: whyTaken(own, others, wanted, cluster) ?? whyUnstarted(others) }
+  const why = whyTaken(own, others, wanted, cluster) ?? whyUnstarted(others)
+  if (why !== undefined) throw new RefusedError(why, { precondition: 'member-addable' })
+  return { voices, before, wanted, own }
 }
 
 function whyTaken(

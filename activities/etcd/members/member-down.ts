@@ -1,16 +1,15 @@
 import { z } from 'zod'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { reachedBy, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { type ServiceFacts, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { EtcdError } from '../client/errors.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import { type Inspection, yesNoUnknown } from '../inspect/inspection.ts'
 import { isRejection } from '../inspect/serving.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { inspectMembers } from '../upgrade/members-now.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
@@ -66,9 +65,9 @@ export const memberDown = defineAction({
     const host = hostOfMember(cluster, member)
     const [answers, { own, dataOf }, reachedFrom, seen] = await Promise.all([
       answersItself(context, name, host),
-      lookOnHost(context, host, layoutOn(cluster, host)),
+      lookOnHost(etcdHost({ cluster, host }, context)),
       reachedBy(context, cluster, host),
-      inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal }),
+      inspectMembers(context, name),
     ])
     const stray = answers && seen.strays.includes(member)
     return {
@@ -155,14 +154,13 @@ async function answersItself(context: ActionContext, cluster: string, host: stri
   return false
 }
 
-async function lookOnHost(
-  context: ActionContext,
-  name: string,
-  layout: EtcdLayout,
-): Promise<{ readonly own: StateOnHost; readonly dataOf?: string | undefined }> {
+async function lookOnHost({
+  remote,
+  layout,
+}: EtcdHost): Promise<{ readonly own: StateOnHost; readonly dataOf?: string | undefined }> {
   try {
-    const directories = await readDataDirectories(context.host(name), layout)
-    const facts = await readServiceFacts(context.host(name), layout, directories)
+    const directories = await readDataDirectories(remote, layout)
+    const facts = await readServiceFacts(remote, layout, directories)
     return { own: { kind: 'answers', facts }, dataOf: directories.inPlace?.identity?.clusterId }
   } catch (error) {
     return { own: { kind: 'silent', why: whyNoAnswer(error) } }

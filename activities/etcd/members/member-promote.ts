@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { memberPromoted } from '../../../dsl/inventory/cluster-model.ts'
-import { defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
+import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
-import type { EtcdMember, EndpointStatus } from '../client/answers.ts'
+import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { guardPromotion } from '../guard/guard.ts'
@@ -18,6 +17,8 @@ import {
   voicesBut,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const memberPromote = defineAction({
   name: 'etcd.member.promote',
@@ -50,13 +51,7 @@ export const memberPromote = defineAction({
       requires: 'A host of the inventory has a peer URL of the learner.',
       inputs: ['cluster', 'member', 'id'],
       ...ofTheMembership,
-      check: async ({ cluster, member, id }, context) => {
-        const voices = voicesBut(context, cluster, member)
-        const entry = memberMeant((await readMembershipNow(voices)).members, member, id)
-        return entry?.isLearner && hostOfPeer(voices.cluster, entry) === undefined
-          ? no(onNoHost(member, entry))
-          : yes
-      },
+      check: unlessRefused(requireKnownHost),
     },
   ],
   run: async ({ cluster, member, id, maxLag, patienceMs }, context) => {
@@ -118,10 +113,7 @@ async function promote({ voices, name }: Learner, { id }: EtcdMember): Promise<v
 }
 
 /** Waits until two checks in a row find the learner in sync, because the process can freeze or exit after the first. */
-async function inSync(
-  learner: Learner,
-  watch: Watch,
-): Promise<{ readonly entry: EtcdMember; readonly lag: number }> {
+async function inSync(learner: Learner, watch: Watch): Promise<Alive> {
   let before = false
   for (;;) {
     const look = await lookAt(learner)
@@ -133,20 +125,39 @@ async function inSync(
   }
 }
 
+type Alive = {
+  readonly kind: 'alive'
+  readonly entry: EtcdMember
+  readonly lag: number
+  readonly applied: number
+}
+
 type Look =
   /** The other members do not serve, because there is no leader or no quorum. */
   | { readonly kind: 'noCluster'; readonly why: string }
   | { readonly kind: 'notStarted' }
   | { readonly kind: 'silent'; readonly why: string }
-  | { readonly kind: 'alive'; readonly entry: EtcdMember; readonly lag: number; readonly applied: number }
+  | Alive
 
 async function lookAt(learner: Learner): Promise<Look> {
-  const others = await orWhy(Promise.all([entryOf(learner), leadingStatus(learner)]))
+  const { cluster, context } = learner.voices
+  const options = { signal: context.signal }
+  const leading = findLeaderEndpoint(learner.voices).then((leader) => leader.status(options))
+  const others = await orWhy(Promise.all([entryOf(learner), leading]))
   if ('why' in others) return { kind: 'noCluster', why: others.why }
-  const [entry, leading] = others.value
+  const [entry, { raftIndex }] = others.value
   if (!entry) return { kind: 'notStarted' }
-  const own = await orWhy(ownStatus(learner, entry))
-  return 'why' in own ? { kind: 'silent', why: own.why } : judged(entry, own.value, leading)
+  const own = await orWhy(
+    context
+      .cluster(cluster.name)
+      .endpoint(hostOfLearner(cluster, learner.name, entry))
+      .status(options),
+  )
+  if ('why' in own) return { kind: 'silent', why: own.why }
+  const { memberId, leader, appliedIndex: applied } = own.value
+  if (memberId !== entry.id) return { kind: 'silent', why: `member ${memberId} answers instead` }
+  if (leader === '0') return { kind: 'silent', why: 'it sees no leader' }
+  return { kind: 'alive', entry, lag: Math.max(0, raftIndex - applied), applied }
 }
 
 async function orWhy<Value>(
@@ -160,49 +171,38 @@ async function orWhy<Value>(
   }
 }
 
-async function leadingStatus({ voices }: Learner): Promise<EndpointStatus> {
-  return (await findLeaderEndpoint(voices)).status({ signal: voices.context.signal })
+async function requireKnownHost(
+  { cluster, member, id }: Record<'cluster' | 'member' | 'id', string>,
+  context: ActionContext,
+) {
+  const voices = voicesBut(context, cluster, member)
+  const entry = memberMeant((await readMembershipNow(voices)).members, member, id)
+  if (entry?.isLearner) hostOfLearner(voices.cluster, member, entry)
 }
 
-function ownStatus({ voices, name }: Learner, entry: EtcdMember): Promise<EndpointStatus> {
-  const { cluster, context } = voices
+function hostOfLearner(cluster: Cluster, name: string, entry: EtcdMember): string {
   const host = hostOfPeer(cluster, entry)
-  if (host !== undefined)
-    return context.cluster(cluster.name).endpoint(host).status({ signal: context.signal })
-  throw new RefusedError(onNoHost(name, entry), { precondition: 'learner-host-known' })
-}
-
-const onNoHost = (name: string, { peerUrls }: EtcdMember): string =>
-  `No host in the inventory has the peer URL of ${name} (${peerUrls.join(', ')}), so Quorate cannot check the member. Add its host under spares.`
-
-function judged(entry: EtcdMember, own: EndpointStatus, leading: EndpointStatus): Look {
-  if (own.memberId !== entry.id) return { kind: 'silent', why: `member ${own.memberId} answers instead` }
-  if (own.leader === '0') return { kind: 'silent', why: 'it sees no leader' }
-  return {
-    kind: 'alive',
-    entry,
-    lag: Math.max(0, leading.raftIndex - own.appliedIndex),
-    applied: own.appliedIndex,
-  }
+  if (host !== undefined) return host
+  throw new RefusedError(
+    `No host in the inventory has the peer URL of ${name} (${entry.peerUrls.join(', ')}), so Quorate cannot check the member. Add its host under spares.`,
+    { precondition: 'learner-host-known' },
+  )
 }
 
 const lookEveryMs = 300
 /** Longer than any election, so after this time the cluster itself has a problem. */
 const noClusterMs = 20_000
 
-interface Watch {
-  /** Records a check. Throws `ActionError` after too long a time without progress. */
-  saw(look: Look): void
-  note(text: string): void
-}
+type Watch = ReturnType<typeof watchOf>
 
-function watchOf({ name, maxLag, voices, patienceMs }: Learner): Watch {
+function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
   const startMs = Date.now()
   let [progressMs, servedMs, highestApplied, started] = [startMs, startMs, 0, false]
   const note = (text: string) => voices.context.progress({ text })
   return {
     note,
-    saw(look) {
+    /** Records a check. Throws `ActionError` after too long a time without progress. */
+    saw(look: Look) {
       const now = Date.now()
       started ||= look.kind === 'alive'
       if (look.kind !== 'noCluster') servedMs = now
@@ -210,9 +210,19 @@ function watchOf({ name, maxLag, voices, patienceMs }: Learner): Watch {
         [progressMs, highestApplied] = [now, look.applied]
       const state = progressText(name, look, maxLag)
       note(state)
-      if (now - servedMs > noClusterMs) throw new ActionError(clusterLost(name, look))
-      if (!started && now - startMs > patienceMs) throw new ActionError(neverStarted(name, look, patienceMs))
-      if (now - progressMs > patienceMs) throw new ActionError(stuck(name, state, patienceMs))
+      const why = 'why' in look ? ` (${look.why.replace(/\.$/, '')})` : ''
+      if (now - servedMs > noClusterMs)
+        throw new ActionError(
+          `The other members have not served for ${noClusterMs / 1000} s${why}. ${name} is still a learner. Bring the others back first, then retry.`,
+        )
+      if (!started && now - startMs > patienceMs)
+        throw new ActionError(
+          `${name} was added and has not started within ${patienceMs / 1000} s${why}. It is still a learner and does not weaken the quorum. Check etcd's log on its host ("member count is unequal" means a wrong initial cluster, "permanently removed" old data). Then retry, or withdraw the member.`,
+        )
+      if (now - progressMs > patienceMs)
+        throw new ActionError(
+          `${name} made no progress for ${patienceMs / 1000} s: ${state.replace(/\.$/, '')}. It is still a learner and does not weaken the quorum. Check its host. Then retry, or withdraw the member.`,
+        )
     },
   }
 }
@@ -228,22 +238,6 @@ function progressText(name: string, look: Look, maxLag: number): string {
     case 'alive':
       return `${name} is ${look.lag} entries behind, and at most ${maxLag} are allowed`
   }
-}
-
-function whyOf(look: Look): string {
-  return 'why' in look ? ` (${look.why.replace(/\.$/, '')})` : ''
-}
-
-function clusterLost(name: string, look: Look): string {
-  return `The other members have not served for ${noClusterMs / 1000} s${whyOf(look)}. ${name} is still a learner. Bring the others back first, then retry.`
-}
-
-function neverStarted(name: string, look: Look, patienceMs: number): string {
-  return `${name} was added and has not started within ${patienceMs / 1000} s${whyOf(look)}. It is still a learner and does not weaken the quorum. Check etcd's log on its host ("member count is unequal" means a wrong initial cluster, "permanently removed" old data). Then retry, or withdraw the member.`
-}
-
-function stuck(name: string, state: string, patienceMs: number): string {
-  return `${name} made no progress for ${patienceMs / 1000} s: ${state.replace(/\.$/, '')}. It is still a learner and does not weaken the quorum. Check its host. Then retry, or withdraw the member.`
 }
 
 /** Waits until the new voter serves. Throws `ActionError` if it does not, because it then weakens the quorum. */

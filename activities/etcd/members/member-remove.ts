@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { memberGone } from '../../../dsl/inventory/cluster-model.ts'
-import { defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
+import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { ifAnswered } from '../client/errors.ts'
@@ -15,6 +14,7 @@ import {
   voicesBut,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const memberRemove = defineAction({
   name: 'etcd.member.remove',
@@ -85,30 +85,27 @@ export const memberWithdraw = defineAction({
       requires: 'The member is a learner, has never started, or is gone.',
       inputs: ['cluster', 'id'],
       ...ofTheMembership,
-      check: async ({ cluster, id }, context) => {
-        const entry = await entryWith(voicesBut(context, cluster, ''), id)
-        return entry && votes(entry) ? no(votesNow(entry)) : yes
-      },
+      check: unlessRefused(planWithdrawal),
     },
   ],
-  run: async ({ cluster, id }, context) => {
-    const voices = voicesBut(context, cluster, '')
-    const entry = await entryWith(voices, id)
-    if (!entry) return { removed: false }
-    if (votes(entry)) throw new RefusedError(votesNow(entry), { precondition: 'member-withdrawable' })
-    await without(voices, entry)
-    return { removed: true }
+  run: async (asked, context) => {
+    const { voices, entry } = await planWithdrawal(asked, context)
+    if (entry) await without(voices, entry)
+    return { removed: entry !== undefined }
   },
 })
 
-async function entryWith(voices: Voices, id: string): Promise<EtcdMember | undefined> {
-  return (await readMembershipNow(voices)).members.find((member) => member.id === id)
+async function planWithdrawal({ cluster, id }: Record<'cluster' | 'id', string>, context: ActionContext) {
+  const voices = voicesBut(context, cluster, '')
+  const entry = (await readMembershipNow(voices)).members.find((member) => member.id === id)
+  if (!entry || !votes(entry)) return { voices, entry }
+  throw new RefusedError(
+    `${entry.name} (${id}) is a voter now, so its removal could endanger the quorum. Use etcd.member.remove, which checks that.`,
+    { precondition: 'member-withdrawable' },
+  )
 }
 
 const votes = ({ isLearner, name }: EtcdMember): boolean => !isLearner && name !== ''
-
-const votesNow = ({ name, id }: EtcdMember): string =>
-  `${name} (${id}) is a voter now, so its removal could endanger the quorum. Use etcd.member.remove, which checks that.`
 
 /**
  * Moves the leadership to another voter, so that clients need not wait for an election. Ignores errors, because etcd
@@ -125,15 +122,11 @@ async function handOver(
   const status = own === undefined ? undefined : await ifAnswered(etcd.endpoint(own).status({ signal }))
   if (own === undefined || status?.leader !== entry.id || status.memberId !== entry.id) return
   const others = await Promise.all(hosts.map((host) => ifAnswered(etcd.endpoint(host).status({ signal }))))
-  const able = others.flatMap((other) =>
-    other && isVoter(members, other.memberId) && other.memberId !== entry.id ? [other] : [],
-  )
-  const [next] = able.toSorted((a, b) => b.appliedIndex - a.appliedIndex)
+  const able = new Set(members.filter((other) => other !== entry && votes(other)).map(({ id }) => id))
+  const [next] = others
+    .flatMap((other) => (other && able.has(other.memberId) ? [other] : []))
+    .toSorted((a, b) => b.appliedIndex - a.appliedIndex)
   if (next) await ifAnswered(etcd.endpoint(own).moveLeader(next.memberId, { signal }))
-}
-
-function isVoter(members: readonly EtcdMember[], id: string): boolean {
-  return members.some((member) => member.id === id && votes(member))
 }
 
 function without(voices: Voices, { id, name }: EtcdMember): Promise<Membership['members']> {

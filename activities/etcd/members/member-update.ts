@@ -2,7 +2,6 @@ import { z } from 'zod'
 import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -20,6 +19,25 @@ import {
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { peerUrlList } from './peer-url-list.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  member: z.string().describe('The member whose address changes'),
+  host: z.string().describe('The host of the new peer URL'),
+  address: z
+    .string()
+    .optional()
+    .describe('The address of the new URL, if it differs from the one in the inventory'),
+  scheme: z
+    .enum(['http', 'https'])
+    .optional()
+    .describe('The scheme of the new URLs; by default each keeps its own'),
+  peerUrls: peerUrlList.describe(
+    'The exact URLs, such as those that an earlier step has replaced; none by default',
+  ),
+})
+type Input = z.output<typeof input>
 
 export const memberUpdate = defineAction({
   name: 'etcd.member.update',
@@ -27,22 +45,7 @@ export const memberUpdate = defineAction({
   doc: "Moves a member's peer URLs to a host, and waits until all other members see them. The URLs keep their schemes and further ports. Does nothing if the member already has these URLs. If the call times out, the membership is read again, because etcd may still carry out the update.",
   effect: 'change',
   subject: ['member', 'host'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    member: z.string().describe('The member whose address changes'),
-    host: z.string().describe('The host of the new peer URL'),
-    address: z
-      .string()
-      .optional()
-      .describe('The address of the new URL, if it differs from the one in the inventory'),
-    scheme: z
-      .enum(['http', 'https'])
-      .optional()
-      .describe('The scheme of the new URLs; by default each keeps its own'),
-    peerUrls: peerUrlList.describe(
-      'The exact URLs, such as those that an earlier step has replaced; none by default',
-    ),
-  }),
+  input,
   output: z.strictObject({
     id: z.string().describe('ID of the member, lower-case hex'),
     peerUrls: z.array(z.string()).describe('Its new peer URLs'),
@@ -57,17 +60,12 @@ export const memberUpdate = defineAction({
         'The cluster has the member, no other member has one of the new URLs, and a learner stays a learner.',
       inputs: ['cluster', 'member', 'host', 'address', 'scheme', 'peerUrls'],
       ...ofTheMembership,
-      check: async (asked, context) => {
-        const planned = await plannedUpdate(asked, context)
-        return 'why' in planned ? no(planned.why) : yes
-      },
+      check: unlessRefused(plannedUpdate),
     },
   ],
   run: async (asked, context) => {
     const { member } = asked
-    const planned = await plannedUpdate(asked, context)
-    if ('why' in planned) throw new RefusedError(planned.why, { precondition: 'peer-urls-free' })
-    const { voices, entry, urls } = planned
+    const { voices, entry, urls } = await plannedUpdate(asked, context)
     const output = { id: entry.id, peerUrls: [...urls], before: [...entry.peerUrls] }
     if (isAt(entry, urls)) return output
     const hasUrls = (membership: Membership) =>
@@ -83,20 +81,8 @@ export const memberUpdate = defineAction({
   },
 })
 
-interface Update {
-  readonly cluster: string
-  readonly member: string
-  readonly host: string
-  readonly address?: string | undefined
-  readonly scheme?: 'http' | 'https' | undefined
-  readonly peerUrls: readonly string[]
-}
-
-type Planned =
-  | { readonly voices: Voices; readonly entry: EtcdMember; readonly urls: readonly string[] }
-  | { readonly why: string }
-
-async function plannedUpdate(asked: Update, context: ActionContext): Promise<Planned> {
+/** Throws `RefusedError` if the member cannot get the new URLs. */
+async function plannedUpdate(asked: Input, context: ActionContext) {
   const { cluster: name, member } = asked
   const voices = voicesBut(context, name, member)
   hostOfMember(voices.cluster, member)
@@ -105,16 +91,19 @@ async function plannedUpdate(asked: Update, context: ActionContext): Promise<Pla
   const entry = members.find((each) => each.name === member)
   if (!entry) {
     const known = members.map((each) => each.name || '(not started)').join(', ')
-    return { why: `${name} has no member ${member}. Its members are ${known}.` }
+    throw refusal(`${name} has no member ${member}. Its members are ${known}.`)
   }
   const urls = newUrls(voices.cluster, entry, asked)
   const why = isAt(entry, urls)
     ? undefined
     : (whyTaken(members, entry, urls) ?? (entry.isLearner ? await whyPromoted(voices, member) : undefined))
-  return why === undefined ? { voices, entry, urls } : { why }
+  if (why !== undefined) throw refusal(why)
+  return { voices, entry, urls }
 }
 
-function newUrls(cluster: Cluster, entry: EtcdMember, { member, host, address, scheme, peerUrls }: Update) {
+const refusal = (why: string) => new RefusedError(why, { precondition: 'peer-urls-free' })
+
+function newUrls(cluster: Cluster, entry: EtcdMember, { member, host, address, scheme, peerUrls }: Input) {
   if (peerUrls.length > 0) return peerUrls
   const now = hostOfPeer(cluster, entry) ?? hostOfMember(cluster, member)
   const to = { ...layoutOn(cluster, host), ...(address && { address }) }

@@ -114,7 +114,7 @@ const plan = (kinds: string, asked: Partial<MembershipRequest> & Pick<Membership
 
 describe('expand', () => {
   test('a dead member is no problem if etcd can still add one', () => {
-    const asked = { change: 'expand', hosts: ['s1'], even: true } as const
+    const asked = { change: 'expand' as const, hosts: ['s1'], even: true }
     expect(plan('Lvvd', asked).problems).toEqual([])
     expect(plan('Lvvdd', asked).problems).toMatchObject([/./, /./, /only 3 of 5/i])
   })

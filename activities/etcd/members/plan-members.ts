@@ -1,3 +1,4 @@
+import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
@@ -10,41 +11,38 @@ import {
   whyNotAdd,
 } from '../guard/projected-quorum.ts'
 import { serviceManager } from '../managers/manager.ts'
+import { problemsOf } from '../../common/problems.ts'
 
-export interface MembershipRequest {
-  readonly change: 'expand' | 'shrink' | 'replace' | 'move'
-  readonly members: readonly string[]
-  readonly hosts: readonly string[]
-  readonly names: readonly string[]
-  readonly size: number
-  /** Allows an even number of voters at the end. */
-  readonly even: boolean
-}
+const names = z.array(z.string()).default([])
 
-export interface PlannedMemberChange {
-  readonly member: string
-  readonly name: string
-  readonly from: string
-  readonly host: string
-  readonly failed: boolean
-  readonly isLeader: boolean
-  readonly margin: number
-  readonly text: string
-}
+export const membershipRequest = z.strictObject({
+  change: z.enum(['expand', 'shrink', 'replace', 'move']).describe('The kind of change'),
+  members: names.describe('The members to remove, replace or move; empty if `size` is set'),
+  hosts: names.describe('The hosts of new members, or the new host of each member, in the same order'),
+  names: names.describe(
+    'Names of new members, in the order of the hosts. A name that is missing or "" is chosen automatically',
+  ),
+  size: z.int().min(0).default(0).describe('The number of voters to shrink to; 0 if `members` is set'),
+  even: z.boolean().default(false).describe('Allow an even number of voters at the end'),
+})
+export type MembershipRequest = z.output<typeof membershipRequest>
 
-export interface MemberPlan {
-  readonly problems: readonly string[]
-  readonly steps: readonly PlannedMemberChange[]
-  readonly voters: number
-  readonly margin: number
-  readonly lowest: number
-}
+export const plannedChange = z.strictObject({
+  member: z.string().describe('The existing member; "" if a member is only added'),
+  name: z.string().describe('The name after the step, which is new if the member is added or replaced'),
+  from: z.string().describe('The host of the existing member; "" if a member is only added'),
+  host: z.string().describe('The host of the new or moved member; "" if a member is only removed'),
+  failed: z.boolean().describe('True if the existing member is not healthy'),
+  isLeader: z.boolean().describe('True if the existing member is the leader'),
+  margin: z.int().describe('How many voters may fail after this step'),
+  text: z.string().describe('The step as text, with its margin'),
+})
 
 /**
  * Plans the order in which members are added, removed, replaced or moved, and the margin after each step. A plan with
  * problems must not be carried out. Pure.
  */
-export function planMembers(cluster: Cluster, seen: Inspection, asked: MembershipRequest): MemberPlan {
+export function planMembers(cluster: Cluster, seen: Inspection, asked: MembershipRequest) {
   const todo = todoFor(cluster, seen, asked)
   const { steps, standing, lowest } = walk(seen, asked.change, todo)
   const problems = [
@@ -134,8 +132,8 @@ function toSize({ members, voters }: Inspection, size: number): readonly MemberV
  */
 function nextName(cluster: Cluster, seen: Inspection, host: string, at: number): string {
   if (isNamedAfterHost(cluster, host)) return host
-  const known = [...new Set([...Object.keys(cluster.members), ...seen.members.map(({ name }) => name)])]
-  const parts = known.filter((name) => !name.startsWith('(')).map((name) => /^(.*?)(\d+)$/.exec(name))
+  const named = seen.members.filter(({ started }) => started).map(({ name }) => name)
+  const parts = [...Object.keys(cluster.members), ...named].map((name) => /^(.*?)(\d+)$/.exec(name))
   const [first] = parts
   const [, stem] = first ?? []
   if (stem === undefined || stem === '' || parts.some((part) => part?.[1] !== stem)) return host
@@ -158,7 +156,7 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
   const dead = change === 'replace' ? todo.filter(({ view }) => view && !view.healthy) : []
   for (const { view } of dead) if (view) without(view)
 
-  const steps = todo.map((turn): PlannedMemberChange => {
+  const steps = todo.map((turn): z.output<typeof plannedChange> => {
     const { view, name, host } = turn
     const before = standing.voters
     if (change === 'move') lowest = Math.min(lowest, standing.margin - 1)
@@ -213,23 +211,19 @@ function foundations(
 ): readonly string[] {
   const touched = new Set(todo.map(({ view }) => view?.name))
   const coming = new Set(todo.map(({ host }) => host))
-  const isLeftover = ({ name, peerHost }: MemberView) => name.startsWith('(') && coming.has(peerHost)
+  const isLeftover = ({ started, peerHost }: MemberView) => !started && coming.has(peerHost)
   const unwell = seen.members.filter((view) => !view.healthy && !touched.has(view.name) && !isLeftover(view))
   const lost = seen.margin < 0
   const toFix = change === 'move' ? seen.members.filter(({ healthy }) => !healthy) : unwell
-  const alarms = seen.alarms.filter((alarm) => ![...touched].some((name) => alarm.endsWith(` on ${name}`)))
-  return [
-    ...stalled(seen),
-    ...(lost
-      ? [
-          'The quorum is lost, or not visible from this machine. This needs a disaster recovery (etcd-recover), not a change of members.',
-        ]
-      : change === 'expand'
-        ? whyNotBeside(seen, unwell)
-        : toFix.map(fixFirst)),
-    ...(alarms.length > 0 ? [`An alarm is raised: ${alarms.join(', ')}.`] : []),
-    ...(todo.length === 0 ? ['There is nothing to do.'] : []),
-  ]
+  const alarms = seen.alarms.filter((_, at) => !touched.has(seen.raised[at]?.member ?? ''))
+  return problemsOf(
+    stalled(seen),
+    lost &&
+      'The quorum is lost, or not visible from this machine. This needs a disaster recovery (etcd-recover), not a change of members.',
+    !lost && (change === 'expand' ? whyNotBeside(seen, unwell) : toFix.map(fixFirst)),
+    alarms.length > 0 && `An alarm is raised: ${alarms.join(', ')}.`,
+    todo.length === 0 && 'There is nothing to do.',
+  )
 }
 
 /** Checks whether a member can be added while others are unhealthy. Some versions of etcd allow it. */
@@ -237,7 +231,7 @@ function whyNotBeside(
   { members, byName, leader }: Inspection,
   unwell: readonly MemberView[],
 ): readonly string[] {
-  const unstarted = unwell.filter(({ id, name }) => id === '' || name.startsWith('('))
+  const unstarted = unwell.filter(({ id, started }) => id === '' || !started)
   if (unstarted.length > 0) return unstarted.map(fixFirst)
   if (unwell.length === 0) return []
   const staying = members.filter((view) => view.healthy || unwell.includes(view))
@@ -253,7 +247,7 @@ const fixFirst = ({ why }: MemberView): string => `${why.replace(/\.$/, '')}. Fi
 
 /** Reports a voter that was added and never started, if the cluster has no quorum without it. */
 function stalled({ members, margin }: Inspection): readonly string[] {
-  const missing = members.filter(({ name, isLearner }) => name.startsWith('(not started') && !isLearner)
+  const missing = members.filter(({ started, isLearner }) => !started && !isLearner)
   if (margin >= 0 || missing.length === 0) return []
   const others = members.filter((view) => !missing.includes(view))
   const initial = [
@@ -301,12 +295,10 @@ function hostProblems(
   const ownHost = (member: string, host: string) =>
     change === 'replace' && todo.some(({ view, host: to }) => view?.name === member && to === host)
   const taken = Object.entries(members).filter(([member, on]) => hosts.includes(on) && !ownHost(member, on))
-  return [
-    ...(unequal
-      ? [`There are ${named.length} members and ${hosts.length} hosts. Name one host for each member.`]
-      : []),
-    ...taken.map(([member, on]) => `${on} already runs ${member}.`),
-  ]
+  return problemsOf(
+    unequal && `There are ${named.length} members and ${hosts.length} hosts. Name one host for each member.`,
+    taken.map(([member, on]) => `${on} already runs ${member}.`),
+  )
 }
 
 function nameProblems(
@@ -333,17 +325,14 @@ function sizeProblems(
   if (change === 'replace' || change === 'move') return []
   // A person who names the members to remove knows how many remain.
   const evenAllowed = even || (change === 'shrink' && size === 0 && members.length > 0)
-  return [
-    ...(voters === 0 ? ['No voter would be left.'] : []),
-    ...(voters > 0 && voters % 2 === 0 && !evenAllowed
-      ? [
-          `${voters} voters tolerate no more failures than ${voters - 1}. Choose an odd number, or set even: true.`,
-        ]
-      : []),
-    ...(change === 'expand' && voters > 7
-      ? [
-          `etcd supports at most seven voters well. With ${voters}, each write waits for ${quorumOf(voters)} of them.`,
-        ]
-      : []),
-  ]
+  return problemsOf(
+    voters === 0 && 'No voter would be left.',
+    voters > 0 &&
+      voters % 2 === 0 &&
+      !evenAllowed &&
+      `${voters} voters tolerate no more failures than ${voters - 1}. Choose an odd number, or set even: true.`,
+    change === 'expand' &&
+      voters > 7 &&
+      `etcd supports at most seven voters well. With ${voters}, each write waits for ${quorumOf(voters)} of them.`,
+  )
 }

@@ -1,5 +1,7 @@
 import { isIP } from 'node:net'
 import { bareAddress, bracketed, comparable } from '../../../dsl/util/address.ts'
+import type { Changes } from '../settings/changes.ts'
+import { hostnameOf, urlsIn } from '../settings/urls.ts'
 
 export interface NewAddresses {
   /** New addresses by host. */
@@ -40,9 +42,6 @@ export function readAddresses(texts: readonly string[], { hosts, present }: Know
   return { addresses, problems }
 }
 
-/** Changed settings by flag. */
-export type ChangedSettings = Readonly<Record<string, string>>
-
 interface Readdressed {
   /** etcd's present settings on the host. */
   readonly present: ReadonlyMap<string, string>
@@ -56,28 +55,21 @@ interface Readdressed {
  * Returns the settings of etcd with the new address of its host. With `both`, etcd also listens on the former one. Settings
  * that stay as they are are left out. Pure.
  */
-export function readdressed({ present, former, next, all }: Readdressed, both = false): ChangedSettings {
+export function readdressed({ present, former, next, all }: Readdressed, both = false): Changes {
   const own = new Map([[former, both ? [next, former] : [next]]])
   const others = new Map([...all].map(([from, to]) => [from, [to]] as const))
-  const changes = flags.flatMap(({ flag, of }) => {
+  const changes = [...listening, ...advertised].flatMap((flag) => {
     const value = present.get(flag)
     if (value === undefined) return []
-    const changed = withHosts(value, of === 'listen' ? own : others)
+    const changed = withHosts(value, listening.includes(flag) ? own : others)
     return changed === comparable(value) ? [] : [[flag, changed] as const]
   })
   return Object.fromEntries(changes)
 }
 
 /** etcd's settings with addresses of members. Source: etcd's configuration flags. */
-const flags: readonly { readonly flag: string; readonly of: 'listen' | 'members' }[] = [
-  { flag: 'listen-peer-urls', of: 'listen' },
-  { flag: 'listen-client-urls', of: 'listen' },
-  { flag: 'listen-client-http-urls', of: 'listen' },
-  { flag: 'listen-metrics-urls', of: 'listen' },
-  { flag: 'initial-advertise-peer-urls', of: 'members' },
-  { flag: 'advertise-client-urls', of: 'members' },
-  { flag: 'initial-cluster', of: 'members' },
-]
+const listening = ['listen-peer-urls', 'listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls']
+const advertised = ['initial-advertise-peer-urls', 'advertise-client-urls', 'initial-cluster']
 
 /** Replaces the hosts in a list of URLs or of `NAME=URL`. A host with several replacements gets as many URLs. */
 function withHosts(list: string, hosts: ReadonlyMap<string, readonly string[]>): string {
@@ -93,4 +85,6 @@ function withHosts(list: string, hosts: ReadonlyMap<string, readonly string[]>):
 
 /** Returns the hosts in a list of URLs. */
 export const hostsOfUrls = (list = ''): readonly string[] =>
-  list.split(',').flatMap((url) => (URL.canParse(url) ? [bareAddress(new URL(url).hostname)] : []))
+  urlsIn(list)
+    .filter((url) => URL.canParse(url))
+    .map(hostnameOf)

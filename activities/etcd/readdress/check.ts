@@ -1,14 +1,16 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
-import { checkNewCertificates } from '../reconfigure/check.ts'
+import { checkNewCertificates } from '../reconfigure/new-certificates.ts'
 import { readAddresses, readdressed } from './addresses.ts'
 import { type Look, lookAtAddresses, type ReaddressedCluster, placesAfter } from './look.ts'
 import { checkCertificateNeed } from './member-certificates.ts'
-import { findUnreachedAddresses } from './reach.ts'
 import { checkRedirect } from './redirect.ts'
+import { etcdHost, memberHosts } from '../host/etcd-host.ts'
+import { findBlockedPeers, testPeerPort, whyUnreached } from '../host/peer-port.ts'
+import { problemsOf } from '../../common/problems.ts'
+import { succeeds } from '../host/ask.ts'
 
 const byFlag = z.record(z.string(), z.string())
 
@@ -82,14 +84,12 @@ export const readdressCheck = defineAction({
       cluster.after.firewall === undefined && judged.every(({ problems }) => problems.length === 0)
     return {
       way,
-      problems: [
-        ...(leaving.length === 0 ? [nothing] : []),
-        ...new Set(judged.flatMap(({ problems }) => problems)),
-        ...(asksPeers
-          ? (await Promise.all(moving.map(({ host }) => findUnreachedAddresses(there, host)))).flat()
-          : []),
-        ...(asked.certificates === '' ? [] : await certificateProblems(there, asked.certificates)),
-      ],
+      problems: problemsOf(
+        leaving.length === 0 && nothing,
+        [...new Set(judged.flatMap(({ problems }) => problems))],
+        asksPeers && (await Promise.all(moving.map(({ host }) => checkNewAddress(there, host)))),
+        await certificateProblems(there, asked.certificates),
+      ),
       members: judged.map((one) => one.member),
       former: Object.fromEntries(moving.map(({ host, former }) => [host, former])),
     }
@@ -114,7 +114,7 @@ interface Plan {
 
 async function judge(places: ReaddressedCluster, look: Look, { way, all, directory }: Plan) {
   const { member: name, host, moves, former, address, leaves, present, keeps } = look
-  const [remote, layout] = [places.host(host), layoutOn(places.cluster, host)]
+  const place = etcdHost({ cluster: places.cluster, host }, places.context)
   const of = { present, former: leaves, next: address, all }
   const [both, settings] = leaves === address ? [{}, {}] : [readdressed(of, keeps), readdressed(of)]
   const isAlone = Object.keys(places.cluster.members).length === 1
@@ -123,29 +123,41 @@ async function judge(places: ReaddressedCluster, look: Look, { way, all, directo
     return { member: { ...member, certificates: 'kept' as const }, problems: look.problems }
   const addresses = [...new Set([former, address])]
   const need =
-    directory === '' && layout.scheme === 'https'
-      ? await checkCertificateNeed({ remote, layout, present, addresses })
+    directory === '' && place.layout.scheme === 'https'
+      ? await checkCertificateNeed(place, present, addresses)
       : { source: directory === '' ? ('kept' as const) : ('given' as const), problems: [] }
-  const obstacles = await writeObstacles(remote, layout, settings)
-  const redirect = way === 'together' && !isAlone ? await checkRedirect(remote, all) : undefined
   return {
     member: { ...member, certificates: need.source },
-    problems: [
-      ...(way === 'rolling' && moves && !keeps && !isAlone
-        ? [
-            `${host} no longer has its former address ${former}, which the others still call. Give it back until the run has ended, or start with way: together.`,
-          ]
-        : []),
-      ...need.problems,
-      ...obstacles,
-      ...(redirect === undefined ? [] : [redirect]),
-    ],
+    problems: problemsOf(
+      way === 'rolling' &&
+        moves &&
+        !keeps &&
+        !isAlone &&
+        `${host} no longer has its former address ${former}, which the others still call. Give it back until the run has ended, or start with way: together.`,
+      need.problems,
+      await writeObstacles(place, settings),
+      way === 'together' && !isAlone && (await checkRedirect(place.remote, all)),
+    ),
   }
 }
 
+/** Checks that the other members' hosts reach the peer port of a host at its new address. */
+function checkNewAddress({ context, after }: ReaddressedCluster, name: string): Promise<readonly string[]> {
+  const host = etcdHost({ cluster: after, host: name }, context)
+  const others = memberHosts(after, context).filter((other) => other.name !== name)
+  return whyUnreached(host, async () => {
+    const listens = (await findBlockedPeers(host, [host])).length === 0
+    if (listens) return findBlockedPeers(host, others)
+    // On a host with static pods this first brings the program, which can take longer than a listener is waited for.
+    await succeeds(host.remote, 'test', '-x', `${host.layout.binDir}/etcd`)
+    return testPeerPort(host, others)
+  })
+}
+
 /** Checks the given certificates: they must be good for both addresses, and all members must trust each other. */
-async function certificateProblems({ context, cluster, after, host }: ReaddressedCluster, directory: string) {
-  const there = { ...context, host }
-  const checks = [cluster, after].map((each) => checkNewCertificates(there, each, directory, () => ({})))
-  return new Set((await Promise.all(checks)).flatMap(({ problems }) => problems))
+async function certificateProblems({ context, cluster, after }: ReaddressedCluster, directory: string) {
+  const checks = [cluster, after].map((each) =>
+    checkNewCertificates(memberHosts(each, context), directory, () => ({})),
+  )
+  return [...new Set((await Promise.all(checks)).flatMap(({ problems }) => problems))]
 }

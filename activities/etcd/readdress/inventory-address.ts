@@ -15,12 +15,10 @@ import {
   type InventoryEdit,
 } from '../../inventory/edit.ts'
 import { canChange, copyOf, isToWrite } from '../../inventory/writable.ts'
+import { onHostInput } from '../host/etcd-host.ts'
 
-interface NewAddress {
-  readonly cluster: string
-  readonly host: string
-  readonly address: string
-}
+const input = onHostInput.extend({ address: z.string().describe('Its new address') })
+type NewAddress = z.output<typeof input>
 
 const newAddress: InventoryEdit<NewAddress> = {
   fact: ({ host, address }) => `${host} has the address ${address}`,
@@ -36,11 +34,7 @@ export const inventoryAddress = defineAction({
   effect: 'change',
   opaque: true,
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host'),
-    address: z.string().describe('Its new address'),
-  }),
+  input,
   output: editedInventory,
   example: { cluster: 'demo', host: 'host-1', address: '10.1.0.1' },
   preconditions: [

@@ -6,17 +6,17 @@ import { layoutOn } from '../client/look-up.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { type PeerMember, readPeerMembership } from '../config/peer-membership.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { hostsOfUrls } from './addresses.ts'
+import { type EtcdHost, type MemberHost, memberHosts } from '../host/etcd-host.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /** A cluster whose hosts get new addresses. */
 export interface ReaddressedCluster {
+  /** It reaches a host by its new address if SSH uses the same address as etcd. */
   readonly context: ActionContext
   readonly cluster: Cluster
   /** The cluster with the new addresses. */
   readonly after: Cluster
-  /** Returns a host, reached by its new address if SSH uses the same address as etcd. */
-  readonly host: (name: string) => RemoteHost
 }
 
 export function placesAfter(
@@ -33,7 +33,7 @@ export function placesAfter(
     const isShared = context.inventory.hosts[name]?.address === address
     return context.host(name, next !== undefined && next !== address && isShared ? next : undefined)
   }
-  return { context, cluster, after: { ...cluster, etcd: Object.fromEntries(etcd) }, host }
+  return { context: { ...context, host }, cluster, after: { ...cluster, etcd: Object.fromEntries(etcd) } }
 }
 
 /** A member's host before the change. */
@@ -53,24 +53,26 @@ export interface Look {
   readonly problems: readonly string[]
 }
 
-export async function lookAtAddresses(places: ReaddressedCluster): Promise<readonly Look[]> {
-  const { cluster } = places
-  const known = await knownAddresses(places)
+export async function lookAtAddresses({
+  context,
+  cluster,
+  after,
+}: ReaddressedCluster): Promise<readonly Look[]> {
+  const hosts = memberHosts(cluster, context)
+  const known = await knownAddresses(hosts)
   return Promise.all(
-    Object.entries(cluster.members).map(([member, host]) => lookAt(places, member, host, known.get(member))),
+    hosts.map((host) => lookAt(host, layoutOn(after, host.name).address, known.get(host.member))),
   )
 }
 
 async function lookAt(
-  { cluster, after, host: hostOf }: ReaddressedCluster,
-  member: string,
-  host: string,
-  known: string | undefined,
+  { member, name: host, remote, layout }: MemberHost,
+  address: string,
+  known?: string,
 ): Promise<Look> {
-  const [layout, { address }] = [layoutOn(cluster, host), layoutOn(after, host)]
   const asked = await attempt(async () => {
-    const { stdout } = await hostOf(host).exec({ reads: true, argv: ['sh', '-c', addressScript] })
-    return { own: stdout.split('\n'), present: await readWrittenSettings(hostOf(host), layout) }
+    const { stdout } = await remote.exec({ reads: true, argv: ['sh', '-c', addressScript] })
+    return { own: stdout.split('\n'), present: await readWrittenSettings(remote, layout) }
   })
   const { own = [], present = new Map<string, string>() } = 'value' in asked ? asked.value : {}
   // Somebody may have written the new address into the inventory before the members knew it.
@@ -89,33 +91,28 @@ async function lookAt(
     present,
     leaves: moves ? former : (other ?? address),
     keeps: 'why' in asked || own.includes(former),
-    problems: [
-      ...('why' in asked ? [asked.why] : []),
-      ...('value' in asked && isIP(address) !== 0 && !own.includes(address)
-        ? [`${host} does not have the address ${address}. Give it to the host first.`]
-        : []),
-      ...(moves && isIP(former) === 0
-        ? [
-            `The other members know ${host} by the name ${former}. Let that name lead to the new address instead.`,
-          ]
-        : []),
-    ],
+    problems: problemsOf(
+      'why' in asked && asked.why,
+      'value' in asked &&
+        isIP(address) !== 0 &&
+        !own.includes(address) &&
+        `${host} does not have the address ${address}. Give it to the host first.`,
+      moves &&
+        isIP(former) === 0 &&
+        `The other members know ${host} by the name ${former}. Let that name lead to the new address instead.`,
+    ),
   }
 }
 
 /** Returns the addresses in the peer URLs by member, as any member tells them. They need no quorum for that. */
-async function knownAddresses({
-  context,
-  cluster,
-  host: hostNamed,
-}: ReaddressedCluster): Promise<ReadonlyMap<string, string>> {
-  const first = async (ask: (host: string) => Promise<readonly PeerMember[] | undefined>) =>
-    (await Promise.all(Object.values(cluster.members).map(ask))).find((told) => told !== undefined)
-  const asClient = async (host: string) => {
-    const endpoint = context.cluster(cluster.name).endpoint(host)
+async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<string, string>> {
+  const first = async (ask: (host: EtcdHost) => Promise<readonly PeerMember[] | undefined>) =>
+    (await Promise.all(hosts.map(ask))).find((told) => told !== undefined)
+  const asClient = async ({ name, cluster, context }: EtcdHost) => {
+    const endpoint = context.cluster(cluster.name).endpoint(name)
     return (await ifAnswered(endpoint.members(false, { signal: context.signal })))?.members
   }
-  const asPeer = (host: string) => readPeerMembership(hostNamed(host), layoutOn(cluster, host))
+  const asPeer = ({ remote, layout }: EtcdHost) => readPeerMembership(remote, layout)
   const told = (await first(asClient)) ?? (await first(asPeer)) ?? []
   return new Map(told.flatMap(({ name, peerUrls }) => hostsOfUrls(peerUrls[0]).map((at) => [name, at])))
 }

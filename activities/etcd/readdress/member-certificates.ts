@@ -1,11 +1,10 @@
 import { dirname } from 'node:path/posix'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { canSign } from '../config/pod-certificates.ts'
 import { findTlsPaths } from '../config/mounts.ts'
 import { certificatesIn, namesOf } from '../../host/inspect/judge-certificate.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /**
  * Where a host gets its certificates for the new address: `kept` if the present ones are good for it, `given` if a person
@@ -18,26 +17,17 @@ export interface CertificateNeed {
   readonly problems: readonly string[]
 }
 
-interface CertificateRequest {
-  readonly remote: RemoteHost
-  readonly layout: EtcdLayout
-  readonly present: ReadonlyMap<string, string>
-  /** The addresses that the certificates must name. */
-  readonly addresses: readonly string[]
-}
-
 /**
  * Finds out whether the present certificates of a member are good for its new address. They must name the former one too:
  * while members have different addresses, each is called by both. A member also checks that the certificate of a peer names
  * the address that the peer comes from.
  * Source: etcd, client/pkg/transport/listener_tls.go, `checkCertSAN`.
  */
-export async function checkCertificateNeed({
-  remote,
-  layout,
-  present,
-  addresses,
-}: CertificateRequest): Promise<CertificateNeed> {
+export async function checkCertificateNeed(
+  { remote, layout }: EtcdHost,
+  present: ReadonlyMap<string, string>,
+  addresses: readonly string[],
+): Promise<CertificateNeed> {
   const paths = await findTlsPaths(remote, layout, present)
   const files = ['cert-file', 'peer-cert-file'].flatMap((flag) => paths.get(flag) ?? [])
   const looks = await Promise.all(

@@ -2,13 +2,13 @@ import { isIP } from 'node:net'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { hasPrograms } from './has-programs.ts'
 import { type Redirected, redirectRules } from './redirect-rules.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { askScript } from '../host/ask.ts'
+import { etcdHost, runScript } from '../host/etcd-host.ts'
 
 const shared = {
   effect: 'change',
@@ -50,13 +50,11 @@ export const redirectEnd = defineAction({
 })
 
 async function change(context: ActionContext, asked: z.output<typeof shared.input>, to: 'begin' | 'end') {
-  const cluster = clusterNamed(context.inventory, asked.cluster)
-  const redirected = peersOf(cluster, asked)
-  const rules = redirectRules(cluster.name, to === 'begin' ? redirected : [])
+  const host = etcdHost(asked, context)
+  const redirected = peersOf(host.cluster, asked)
+  const stdin = redirectRules(asked.cluster, to === 'begin' ? redirected : [])
   const words = redirected.flatMap(({ former, address }) => [former, address])
-  const argv = ['sh', '-c', changeScript, 'redirect', to, ...words]
-  const key = jobKey(context, to)
-  await context.host(asked.host).job(key, { argv, stdin: rules }, { signal: context.signal })
+  await runScript(host, changeScript, ['redirect', to, ...words], { part: to, stdin })
   return { redirected: to === 'begin' ? redirected.map(({ former }) => former) : [] }
 }
 
@@ -83,8 +81,7 @@ export async function checkRedirect(
     return `${other.former} cannot be redirected to ${other.address}, because one is IPv4 and the other IPv6. Give the hosts addresses of the former kind first.`
   // nft needs the real kernel for a check, but leaves it as it is. Source: nft(8), --check.
   const script = 'command -v ip >/dev/null && printf %s "$1" | nft --check --file -'
-  const argv = ['sh', '-c', script, 'sh', redirectRules('check', pairs)]
-  const checked = await host.exec({ reads: true, argv, privileged: true })
+  const checked = await askScript(host, script, [redirectRules('check', pairs)])
   return checked.code === 0
     ? undefined
     : `${host.name} cannot redirect the former addresses: ${whyFailed(checked)}. Install nftables and iproute2 there.`

@@ -1,15 +1,13 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { no } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
-import { readProfileWords, signScript } from '../config/pod-certificates.ts'
+import { readNodeName, readProfileWords, signScript } from '../config/pod-certificates.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
+import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
 
 export const certificatesSign = defineAction({
   name: 'etcd.certificates.sign',
@@ -17,9 +15,7 @@ export const certificatesSign = defineAction({
   doc: "Lets kubeadm on a control plane make etcd's certificates for servers and peers with the cluster's own authority, for the former and the new address. Each file gets a temporary name beside the present one, until etcd.certificates.put puts it in place. No key leaves the host.",
   effect: 'change',
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host'),
+  input: onHostInput.extend({
     address: z.string().describe('Its new address'),
     former: z.string().describe('Its former address'),
   }),
@@ -32,47 +28,39 @@ export const certificatesSign = defineAction({
       requires: 'etcd on the host has a certificate, in a directory that can be written.',
       inputs: ['cluster', 'host'],
       check: async (asked, context) => {
-        const directory = await certificateDirectory(asked, context)
-        if (directory === undefined) return no(noCertificate(asked.host))
-        return checkHostNeeds(context.host(asked.host), {
-          programs: ['base64', 'tar'],
-          writable: [directory],
-        })
+        const host = etcdHost(asked, context)
+        const directory = await certificateDirectory(host)
+        if (directory === undefined) return no(noCertificate(host))
+        return checkHostNeeds(host.remote, { programs: ['base64', 'tar'], writable: [directory] })
       },
     },
   ],
-  run: async ({ cluster, host, address, former }, context) => {
-    const remote = context.host(host)
-    const directory = await certificateDirectory({ cluster, host }, context)
+  run: async ({ address, former, ...where }, context) => {
+    const host = etcdHost(where, context)
+    const directory = await certificateDirectory(host)
     if (directory === undefined)
       throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
-    const node = (await remote.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
-    const words = [
+    const names = [await readNodeName(host.remote), address, former]
+    const profile = await readProfileWords(host.remote, directory, [])
+    await runScript(host, stageScript, [
+      'sign',
       directory,
       stagedSuffix(context.run),
       signScript,
-      node,
-      address,
-      former,
-      ...(await readProfileWords(remote, directory, [])),
-    ]
-    const argv = ['sh', '-c', stageScript, 'sign', ...words]
-    await remote.job(jobKey(context), { argv }, { signal: context.signal })
+      ...names,
+      ...profile,
+    ])
     return { directory }
   },
 })
 
-async function certificateDirectory(
-  { cluster, host }: { readonly cluster: string; readonly host: string },
-  context: ActionContext,
-): Promise<string | undefined> {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-  const file = (await readWrittenSettings(context.host(host), layout))?.get('cert-file')
+async function certificateDirectory({ remote, layout }: EtcdHost): Promise<string | undefined> {
+  const file = (await readWrittenSettings(remote, layout))?.get('cert-file')
   return file === undefined ? undefined : dirname(file)
 }
 
-const noCertificate = (host: string): string =>
-  `etcd on ${host} has no certificate, so there is nothing to make anew.`
+const noCertificate = ({ name }: EtcdHost): string =>
+  `etcd on ${name} has no certificate, so there is nothing to make anew.`
 
 /**
  * Arguments: directory, suffix of new files, the script that signs, and its last arguments. Certificates get the mode

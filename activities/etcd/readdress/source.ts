@@ -1,11 +1,9 @@
 import { isIP } from 'node:net'
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { hasPrograms } from './has-programs.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { etcdHost, memberHosts, runScript } from '../host/etcd-host.ts'
 
 /**
  * A connection from an address that its host has lost hangs for minutes, because etcd does not notice that nobody answers.
@@ -25,14 +23,13 @@ export const source = defineAction({
   output: z.strictObject({ peers: z.array(z.string()).describe('The addresses that got a route') }),
   example: { cluster: 'demo', host: 'host-1', former: '10.0.0.1' },
   preconditions: [hasPrograms('ip')],
-  run: async ({ cluster: name, host, former }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const { address } = layoutOn(cluster, host)
-    const peers = Object.values(cluster.members)
-      .map((other) => layoutOn(cluster, other).address)
+  run: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    const { address } = host.layout
+    const peers = memberHosts(asked.cluster, context)
+      .map(({ layout }) => layout.address)
       .filter((peer) => peer !== address && isIP(peer) === isIP(address))
-    const argv = ['sh', '-c', script, 'source', former, address, ...peers]
-    const { stdout } = await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
+    const { stdout } = await runScript(host, script, ['source', asked.former, address, ...peers])
     return { peers: stdout.split('\n').filter(Boolean) }
   },
 })

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto'
-import { namesAddress } from './judge-certificates.ts'
-import type { Changes } from './changes.ts'
+import type { Changes } from '../settings/changes.ts'
+import { namesAddress } from '../../host/inspect/judge-certificate.ts'
 
 /** The settings by which etcd accepts only peers with certain names. */
 export const allowingFlags = ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'] as const

@@ -18,12 +18,8 @@ export function withChanges(
   settings: ReadonlyMap<string, string>,
   changes: Readonly<Record<string, string>>,
 ): ReadonlyMap<string, string> {
-  const all = new Map(settings)
-  for (const [flag, value] of Object.entries(changes)) {
-    if (value === '') all.delete(flag)
-    else all.set(flag, value)
-  }
-  return all
+  const all = new Map([...settings, ...Object.entries(changes)])
+  return new Map([...all].filter(([flag]) => changes[flag] !== ''))
 }
 
 /** Returns the suffix of a new file that is uploaded but not in place yet. */

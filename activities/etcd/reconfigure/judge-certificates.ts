@@ -1,8 +1,8 @@
-import { isIP } from 'node:net'
 import type { X509Certificate } from 'node:crypto'
-import { namesOf } from '../../host/inspect/judge-certificate.ts'
+import { namesOf, missingUses, namesAddress, whyNotValidNow } from '../../host/inspect/judge-certificate.ts'
 import { type TlsUse, tlsUses } from './certificate-settings.ts'
 import type { HeldTls } from './new-files.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 export interface HostTls {
   readonly host: string
@@ -39,12 +39,12 @@ export interface CertificateVerdict {
 export function judgeCertificates(facts: CertificateFacts): CertificateVerdict {
   const own = facts.hosts.flatMap((host) => tlsUses.flatMap((use) => ownProblems(host, use, facts.nowMs)))
   return {
-    problems: [
-      ...own,
-      ...peerProblems(facts.hosts),
-      ...unreadAuthorities(facts.hosts),
-      ...clientProblems(facts),
-    ],
+    problems: problemsOf(
+      own,
+      peerProblems(facts.hosts),
+      unreadAuthorities(facts.hosts),
+      clientProblems(facts),
+    ),
     warnings: facts.hosts.flatMap((host) => tlsUses.flatMap((use) => warnings(host, use, facts.nowMs))),
   }
 }
@@ -73,38 +73,24 @@ function ownProblems({ host, address, now, next }: HostTls, use: TlsUse, nowMs: 
   if (!leaf) return key ? [`${host} gets a ${use.name} key without its certificate.`] : []
   const former = now[use.name].chain?.[0]
   const asksClients = use.name === 'peer' || (next.server.authorities ?? now.server.authorities) !== undefined
-  const problems = [
+  // A member is both server and client to its peers. If clients need a certificate, the server certificate is also used by
+  // clients: by etcd's HTTP gateway and by etcdctl. Source: etcd, "Transport security model", and `embed.Config.ClientTLSInfo`.
+  const lacking = missingUses(leaf).filter((role) => role === 'server' || asksClients)
+  const problems = problemsOf(
     key === undefined &&
       former?.publicKey.equals(leaf.publicKey) !== true &&
       'needs its key, which is not in the directory',
     key !== undefined && !leaf.checkPrivateKey(key) && 'does not match the key beside it',
-    Date.parse(leaf.validTo) < nowMs && `expired on ${day(leaf.validTo)}`,
-    Date.parse(leaf.validFrom) > nowMs && `is not valid before ${day(leaf.validFrom)}`,
     !namesAddress(leaf, address) &&
       `does not name ${address}, by which others reach it (it names ${namesOf(leaf).join(', ') || 'nothing'})`,
-    ...missingUses(leaf, asksClients).map(
+    lacking.map(
       (role) =>
         `cannot be used by a ${role}, as etcd also uses it: add ${role}Auth to its extended key usage`,
     ),
-  ]
-  return problems.filter(Boolean).map((problem) => `${certificate} ${problem}.`)
-}
-
-export function namesAddress(leaf: X509Certificate, address: string): boolean {
-  return (isIP(address) ? leaf.checkIP(address) : leaf.checkHost(address)) !== undefined
-}
-
-/**
- * Returns the roles that a certificate lacks in its extended key usage. A member is both server and client to its peers.
- * If clients need a certificate, the server certificate is also used by clients: by etcd's HTTP gateway and by etcdctl.
- * Source: etcd, "Transport security model", and `embed.Config.ClientTLSInfo`.
- */
-function missingUses(leaf: X509Certificate, asksClients: boolean): readonly string[] {
-  const uses: readonly string[] | undefined = leaf.keyUsage
-  if (!uses || uses.length === 0) return []
+  )
   return [
-    ...(uses.includes('1.3.6.1.5.5.7.3.1') ? [] : ['server']),
-    ...(!asksClients || uses.includes('1.3.6.1.5.5.7.3.2') ? [] : ['client']),
+    ...problems.map((problem) => `${certificate} ${problem}.`),
+    ...whyNotValidNow(leaf, { where: certificate, nowMs }),
   ]
 }
 
@@ -115,11 +101,11 @@ function peerProblems(hosts: readonly HostTls[]): readonly string[] {
       .filter((other) => other.host !== one.host)
       .flatMap((other) => {
         const [newOne, nowOther, newOther] = [merged(one), other.now.peer, merged(other)]
-        return [
-          ...(accepted(nowOther, newOne) ? [] : [distrust(other.host, 'has now', one.host, 'will show')]),
-          ...(accepted(newOne, nowOther) ? [] : [distrust(one.host, 'will have', other.host, 'shows now')]),
-          ...(accepted(newOther, newOne) ? [] : [distrust(other.host, 'will have', one.host, 'will show')]),
-        ]
+        return problemsOf(
+          !accepted(nowOther, newOne) && distrust(other.host, 'has now', one.host, 'will show'),
+          !accepted(newOne, nowOther) && distrust(one.host, 'will have', other.host, 'shows now'),
+          !accepted(newOther, newOne) && distrust(other.host, 'will have', one.host, 'will show'),
+        )
       }),
   )
 }
@@ -172,9 +158,6 @@ const soonMs = 30 * 24 * 3600_000
 function warnings({ host, next }: HostTls, { name }: TlsUse, nowMs: number): readonly string[] {
   const [leaf] = next[name].chain ?? []
   if (!leaf || Date.parse(leaf.validTo) < nowMs || Date.parse(leaf.validTo) - nowMs > soonMs) return []
-  return [`The new ${name} certificate of ${host} expires on ${day(leaf.validTo)} already.`]
-}
-
-function day(date: string): string {
-  return new Date(date).toISOString().slice(0, 10)
+  const day = new Date(leaf.validTo).toISOString().slice(0, 10)
+  return [`The new ${name} certificate of ${host} expires on ${day} already.`]
 }

@@ -2,9 +2,13 @@ import { createHash, createPrivateKey, type KeyObject, X509Certificate } from 'n
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { listLocalPrograms, unreadable } from '../upgrade/programs.ts'
-import { tlsFlags, type TlsUse, tlsUses } from './certificate-settings.ts'
+import { tlsFlags, type TlsUse, tlsUses, withChanges } from './certificate-settings.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { certificateBlocks } from '../../common/pem.ts'
+import type { Changes } from '../settings/changes.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
+import { findTlsPaths } from '../config/mounts.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
 
 /** A new TLS file for a host. */
 export interface NewFile {
@@ -17,9 +21,11 @@ export interface NewFile {
   readonly bytes: Buffer
 }
 
-export interface NewFiles {
-  readonly files: readonly NewFile[]
-  readonly problems: readonly string[]
+/** Returns the settings of a host before and after some changes, with the paths that its TLS files have on the host. */
+export async function readTlsPaths({ remote, layout }: EtcdHost, changes: Changes) {
+  const written = (await readWrittenSettings(remote, layout)) ?? new Map<string, string>()
+  const now = await findTlsPaths(remote, layout, written)
+  return { now, next: await findTlsPaths(remote, layout, withChanges(written, changes)) }
 }
 
 /**
@@ -30,7 +36,7 @@ export async function readNewFiles(
   directory: string,
   host: string,
   settings: ReadonlyMap<string, string>,
-): Promise<NewFiles> {
+): Promise<{ readonly files: readonly NewFile[]; readonly problems: readonly string[] }> {
   const place = join(directory, host)
   const names = await listLocalPrograms(place)
   if (!names || names.length === 0)

@@ -2,25 +2,20 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { leaderLast } from '../upgrade/upgrade-check.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
-import { asChanges } from '../config/config-plan.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readMounts } from '../config/mounts.ts'
-import { checkNewCertificates } from './check.ts'
-import { type PlainMember, tlsPlan } from './tls-plan.ts'
+import { checkNewCertificates } from './new-certificates.ts'
+import { type PlainMember, tlsPlan, tlsSteps } from './tls-plan.ts'
+import { memberHosts } from '../host/etcd-host.ts'
+import { problemsOf } from '../../common/problems.ts'
+import { inspectMembers } from '../upgrade/members-now.ts'
 
-const settings = z.record(z.string(), z.string())
 const member = z.strictObject({
   name: z.string().describe('The member'),
   host: z.string().describe('Its host'),
   id: z.string().describe('Its member ID, lower-case hex'),
-  trust: settings.describe('Settings that give it certificates, while its peers still connect without TLS'),
-  peers: settings.describe('Settings that make its peers use TLS'),
-  peersBack: settings.describe('Settings that revert `peers`'),
-  clients: settings.describe('Settings that make TLS mandatory for clients'),
-  clientsBack: settings.describe('Settings that revert `clients`'),
+  ...tlsSteps.shape,
 })
 
 export const tlsCheck = defineAction({
@@ -52,40 +47,38 @@ export const tlsCheck = defineAction({
   timeoutMs: 120_000,
   run: async ({ cluster: name, certificates, files, plainClients }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
+    const seen = await inspectMembers(context, name)
+    const hosts = memberHosts(cluster, context)
     const members = await Promise.all(
-      Object.entries(cluster.members).map(async ([each, host]): Promise<PlainMember> => {
-        const layout = layoutOn(cluster, host)
-        const settings = (await readWrittenSettings(context.host(host), layout)) ?? new Map<string, string>()
-        const mounts = await readMounts(context.host(host), layout)
+      hosts.map(async ({ member: each, name: host, remote, layout }): Promise<PlainMember> => {
+        const settings = (await readWrittenSettings(remote, layout)) ?? new Map<string, string>()
+        const mounts = await readMounts(remote, layout)
         return { name: each, host, layout, settings, mounts, peerUrls: seen.byName[each]?.peerUrls ?? [] }
       }),
     )
     const { needs, byName } = tlsPlan(members, files, plainClients)
     const obstacles = await Promise.all(
-      members.map(({ name: each, host, layout }) => {
-        const { trust = {}, peers = {}, clients = {} } = byName[each] ?? {}
-        return writeObstacles(context.host(host), layout, asChanges({ ...trust, ...peers, ...clients }))
+      hosts.map((host) => {
+        const { trust, peers, clients } = byName[host.member] ?? {}
+        return writeObstacles(host, { ...trust, ...peers, ...clients })
       }),
     )
-    const tls = await checkNewCertificates(context, cluster, needs.trust ? certificates : '', (host) => {
-      const found = members.find((each) => each.host === host)
-      return byName[found?.name ?? '']?.trust ?? {}
-    })
+    const tls = await checkNewCertificates(
+      hosts,
+      needs.trust ? certificates : '',
+      (each) => byName[each]?.trust ?? {},
+    )
     const order = leaderLast(seen).flatMap(({ name: each, host, id }) => {
       const steps = byName[each]
       return steps ? [{ name: each, host, id, ...steps }] : []
     })
     return {
-      problems: [
-        ...(cluster.tls?.cert === undefined
-          ? [
-              `Quorate has no certificate for ${name}: add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
-            ]
-          : []),
-        ...obstacles.flat(),
-        ...tls.problems,
-      ],
+      problems: problemsOf(
+        cluster.tls?.cert === undefined &&
+          `Quorate has no certificate for ${name}: add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
+        obstacles,
+        tls.problems,
+      ),
       warnings: [...tls.warnings],
       ...needs,
       order,

@@ -1,7 +1,10 @@
+import { z } from 'zod'
 import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 import { pathSeen, type Mounts } from '../config/mounts.ts'
 import { tlsSettings } from '../bootstrap/plan.ts'
+import type { Changes } from '../settings/changes.ts'
+import { urlsIn } from '../settings/urls.ts'
 
 /** A member that is to use TLS. */
 export interface PlainMember {
@@ -15,21 +18,17 @@ export interface PlainMember {
   readonly mounts?: Mounts | undefined
 }
 
-/** Settings by flag; "" removes one. */
-type Settings = Readonly<Record<string, string>>
+const byFlag = z.record(z.string(), z.string())
 
-export interface TlsSteps {
-  /** Round 1: the member gets certificates. Peers still connect without TLS, and clients with or without. */
-  readonly trust: Settings
-  /** Round 2: peers use TLS. */
-  readonly peers: Settings
-  /** Reverts `peers`. */
-  readonly peersBack: Settings
-  /** Round 3: clients must use TLS. */
-  readonly clients: Settings
-  /** Reverts `clients`. */
-  readonly clientsBack: Settings
-}
+/** The changes of one member in the three rounds. */
+export const tlsSteps = z.strictObject({
+  trust: byFlag.describe('Settings that give it certificates, while its peers still connect without TLS'),
+  peers: byFlag.describe('Settings that make its peers use TLS'),
+  peersBack: byFlag.describe('Settings that revert `peers`'),
+  clients: byFlag.describe('Settings that make TLS mandatory for clients'),
+  clientsBack: byFlag.describe('Settings that revert `clients`'),
+})
+type TlsSteps = z.output<typeof tlsSteps>
 
 export interface TlsPlan {
   /** The rounds that are still to be done on any member. */
@@ -88,7 +87,7 @@ function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initi
 }
 
 /** Returns the settings for certificates in a directory. Files that the member's settings already name keep their paths. */
-function certificateSettings(directory: string, settings: ReadonlyMap<string, string>): Settings {
+function certificateSettings(directory: string, settings: ReadonlyMap<string, string>): Changes {
   return Object.fromEntries(
     Object.entries(tlsSettings('https', directory)).map(([flag, value]) => [
       flag,
@@ -97,12 +96,8 @@ function certificateSettings(directory: string, settings: ReadonlyMap<string, st
   )
 }
 
-function differs(now: ReadonlyMap<string, string>, wanted: Settings): boolean {
+function differs(now: ReadonlyMap<string, string>, wanted: Changes): boolean {
   return Object.entries(wanted).some(([flag, value]) => (now.get(flag) ?? '') !== value)
-}
-
-function urlsIn(text: string | undefined): readonly string[] {
-  return (text ?? '').split(',').filter(Boolean)
 }
 
 function isPlain(url: string): boolean {

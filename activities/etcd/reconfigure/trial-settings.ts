@@ -1,6 +1,6 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { peersUseTls } from '../config/model-settings.ts'
-import type { Changes } from './changes.ts'
+import type { Changes } from '../settings/changes.ts'
 
 /** Returns the changes that make the settings of a member into those of a throw-away etcd. */
 export function trialSettings(settings: ReadonlyMap<string, string>, layout: EtcdLayout): Changes {

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { readEtcdProgram } from '../upgrade/programs.ts'
 import { findRefusedSettings } from '../config/refused-settings.ts'
@@ -12,17 +11,15 @@ import { logInPlace } from '../config/logs-elsewhere.ts'
 import { readMember } from '../config/settings-on-host.ts'
 import { type Found, valuesOf, variableOf } from '../settings/settings-text.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { runThrowaway } from '../restore/throwaway.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { stagedSuffix, withChanges } from './certificate-settings.ts'
 import { tlsPaths } from '../config/model-settings.ts'
 import { findTlsPaths } from '../config/mounts.ts'
-import type { Changes } from './changes.ts'
 import { trialSettings } from './trial-settings.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import type { Changes } from '../settings/changes.ts'
+import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
 
 export const settingsTry = defineAction({
   name: 'etcd.settings.try',
@@ -30,9 +27,7 @@ export const settingsTry = defineAction({
   doc: "Starts a throw-away etcd on a host with the member's settings and the changes, to find invalid values and unreadable files before a member is stopped. It runs for a moment on loopback, without data and as the member's user, and uses new certificates that are staged. Refuses with etcd's error message if it does not start.",
   effect: 'change',
   subject: ['host'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host'),
+  input: onHostInput.extend({
     settings: z.record(z.string(), z.string()).default({}).describe('Changes by flag; "" removes a setting'),
   }),
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
@@ -46,17 +41,15 @@ export const settingsTry = defineAction({
         'The host has an etcd in binDir that knows the new flags and can read their values. Only the trial shows whether it starts with them.',
       inputs: ['cluster', 'host', 'settings'],
       establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
-      check: ({ cluster, host, settings }, context) =>
-        takesSettings(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host), settings),
+      check: (asked, context) => takesSettings(etcdHost(asked, context), asked.settings),
     },
   ],
-  run: async ({ cluster: name, host, settings }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const layout = layoutOn(cluster, host)
-    const remote = context.host(host)
+  run: async ({ cluster, host, settings }, context) => {
+    const place = etcdHost({ cluster, host }, context)
+    const { remote, layout } = place
     const { found, running } = await readMember(remote, layout)
     const now = new Map([...(found ?? []), ...(running ?? [])])
-    const changes = await filesOnHost(remote, layout, valuesOf(now), settings, stagedSuffix(context.run))
+    const changes = await filesOnHost(place, valuesOf(now), settings)
     const own = trialSettings(withChanges(valuesOf(now), settings), layout)
     try {
       await runThrowaway(context, {
@@ -65,7 +58,7 @@ export const settingsTry = defineAction({
         part: 'try',
         script,
         limitMs: 40_000,
-        words: [layout.dataDir, ...(await started(remote, layout, now, { ...changes, ...own }))],
+        words: [layout.dataDir, ...(await started(place, now, { ...changes, ...own }))],
       })
       return { started: true }
     } catch (error) {
@@ -79,38 +72,41 @@ export const settingsTry = defineAction({
   },
 })
 
-async function takesSettings(
-  host: RemoteHost,
-  { binDir, config }: EtcdLayout,
-  settings: Changes,
-): Promise<Answer> {
-  const program = await readEtcdProgram(host, binDir)
+async function takesSettings(host: EtcdHost, settings: Changes): Promise<Answer> {
+  const { binDir, config } = host.layout
+  const program = await readEtcdProgram(host.remote, binDir)
   if (program?.version === undefined)
     return no(
       `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
     )
   // A value in etcd's YAML need not be valid as a flag.
-  if (config.format === 'yaml') return yes
+  return config.format === 'yaml' ? yes : unlessProblems(await whyRefused(host, settings))
+}
+
+/** Returns one sentence for each new setting that the etcd in binDir does not accept as a flag. */
+export async function whyRefused(
+  { name, remote, layout }: EtcdHost,
+  settings: Changes,
+): Promise<readonly string[]> {
   const set = Object.entries(settings).flatMap(([flag, value]) => (value === '' ? [] : [{ flag, value }]))
-  const refused = set.length === 0 ? [] : await findRefusedSettings(host, `${binDir}/etcd`, set)
-  return unlessProblems(
-    refused.map(({ why }) => `etcd on ${host.name} does not start with these settings: ${why}.`),
+  const refused = await findRefusedSettings(remote, `${layout.binDir}/etcd`, set)
+  return refused.map(
+    ({ flag, value, why }) =>
+      `etcd on ${name} does not start with these settings, because it does not accept --${flag}=${value}: ${why}.`,
   )
 }
 
 /** Returns the changes with the host's paths of all certificates. Staged certificates replace the present ones. */
 async function filesOnHost(
-  host: RemoteHost,
-  layout: EtcdLayout,
+  { remote: host, layout, context }: EtcdHost,
   now: ReadonlyMap<string, string>,
   changes: Changes,
-  suffix: string,
 ): Promise<Changes> {
   const written = withChanges(now, changes)
   const onHost = await findTlsPaths(host, layout, written)
   const files = tlsPaths.flatMap((flag) => {
     const path = onHost.get(flag)
-    return path ? [{ flag, path, staged: `${path}${suffix}` }] : []
+    return path ? [{ flag, path, staged: `${path}${stagedSuffix(context.run)}` }] : []
   })
   const there = await findExistingFiles(
     host,
@@ -125,8 +121,7 @@ async function filesOnHost(
  * setting reaches etcd in the same way as on the member: by file, variable or flag.
  */
 async function started(
-  host: RemoteHost,
-  layout: EtcdLayout,
+  { remote: host, layout }: EtcdHost,
   now: ReadonlyMap<string, Found>,
   changes: Changes,
 ): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
-import { isBoolean } from './flag-kinds.ts'
 import { shellCommands } from './shell-words.ts'
 import type { SettingsEdit, Setting, Slot } from './settings-text.ts'
 import { inside, type Word } from './word.ts'
+import { flagsIn, isFlag } from './flags.ts'
 
 /** The command that starts etcd. */
 export interface EtcdCommand {
@@ -59,43 +59,30 @@ function etcdsIn(commands: Commands): readonly EtcdCommand[] {
   return found.toSorted((a, b) => b.flags - a.flags)
 }
 
-function isFlag(text: string): boolean {
-  return /^--?[a-z][a-z0-9]/.test(text)
-}
-
 /** Returns true for a word that may stand before the program, such as `exec` or `NAME=value`. */
 function mayPrecede(text: string): boolean {
   return /^(exec|nohup|setsid|time|command|env|do|then|else|\{|!|[A-Za-z_]\w*=.*)$/s.test(text)
 }
 
 /**
- * Returns the flags of etcd. Flags before the word `etcd` belong to another program, as in `setpriv --reuid=etcd`. The
- * value of a flag follows `=` or is the next word.
+ * Returns the flags of etcd. Flags before the word `etcd` belong to another program, as in `setpriv --reuid=etcd`.
  */
 export function flagSlots(text: string, { words, at }: EtcdCommand): readonly Slot[] {
-  const slots: Slot[] = []
-  for (let index = at + 1; index < words.length; index++) {
-    const word = words[index]
-    const [, dashes, flag, value] = /^(--?)([a-z][a-z0-9-]*)(?:=([\s\S]*))?$/.exec(word?.text ?? '') ?? []
-    if (!word || dashes === undefined || flag === undefined) continue
-    const next = words[index + 1]
-    const own = value === undefined && next && !isFlag(next.text) && !isBoolean(flag) ? next : undefined
-    const end = (own ?? word).end
-    const before = words[index - 1]
-    slots.push({
+  return flagsIn(words.slice(at + 1)).map(({ flag, dashes, value, word, own }) => {
+    const { end, open } = own ?? word
+    const before = words[words.indexOf(word) - 1]
+    return {
       flag,
       way: 'flag',
-      value: own?.text ?? value ?? 'true',
-      open: (own ?? word).open,
+      value,
+      open,
       write: (to) =>
         own && !isFlag(to)
           ? { start: own.start, end, text: own.quoted(to) }
           : { start: word.start, end, text: `${dashes}${flag}=${word.quoted(to)}` },
       drop: { start: gap(text, before, word) === undefined ? word.start : (before?.end ?? 0), end, text: '' },
-    })
-    if (own) index += 1
-  }
-  return slots
+    }
+  })
 }
 
 /** Returns the blanks between two words, or `undefined` if there is other text between them. */

@@ -1,12 +1,9 @@
 import { join } from 'node:path'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { type Answer, no, unlessProblems } from '../../common/answer.ts'
+import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { podManifestOf } from '../managers/static-pod.ts'
-import { readImage, findPresentImage } from './pod-image.ts'
+import { readImage, findPresentImage, isPod } from './pod-image.ts'
 import {
   readLocalPrograms,
   programNames,
@@ -14,6 +11,7 @@ import {
   readRemotePrograms,
   type StagedPrograms,
 } from './programs.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 export interface ProgramSource {
   /** On the worker's machine. */
@@ -21,18 +19,13 @@ export interface ProgramSource {
   readonly programs: Programs
 }
 
-export interface Staging {
-  readonly cluster: Cluster
-  readonly host: string
+export interface Staging extends EtcdHost {
   readonly version: string
   /** Missing if the worker's machine does not have the version. */
-  readonly source?: ProgramSource
+  readonly source?: ProgramSource | undefined
   /** The image of this version, for a static pod. */
-  readonly image?: string
+  readonly image?: string | undefined
 }
-
-export const isPod = (cluster: Cluster, host: string): boolean =>
-  podManifestOf(layoutOn(cluster, host).service) !== undefined
 
 export async function findProgramSource(
   { binaries }: Cluster,
@@ -45,38 +38,29 @@ export async function findProgramSource(
 }
 
 /** Returns the directory for the programs of a version. Throws `RefusedError` if the host has no `versionsDir`. */
-export function versionDirectory(cluster: Cluster, host: string, version: string): string {
-  const { versionsDir } = layoutOn(cluster, host)
-  if (versionsDir !== undefined) return `${versionsDir}/${version}`
-  throw new RefusedError(whyNoVersionsDir(cluster, host), { precondition: 'programs-obtainable' })
+export function versionDirectory(host: EtcdHost, version: string): string {
+  const named = hasVersionsDir(host)
+  if (named.is === 'yes') return `${host.layout.versionsDir}/${version}`
+  throw new RefusedError(named.why, { precondition: 'programs-obtainable' })
 }
 
-export function hasVersionsDir(cluster: Cluster, host: string): Answer {
-  const { versionsDir } = layoutOn(cluster, host)
-  return unlessProblems([versionsDir === undefined ? whyNoVersionsDir(cluster, host) : undefined])
+export function hasVersionsDir({ name, layout }: Pick<EtcdHost, 'name' | 'layout'>): Answer {
+  if (layout.versionsDir !== undefined) return yes
+  return no(
+    `The inventory has no versionsDir for ${name}. Set it under \`etcd\`: a directory with one subdirectory for each version, one of which ${layout.binDir} links to.`,
+  )
 }
-
-const whyNoVersionsDir = (cluster: Cluster, host: string): string =>
-  `The inventory has no versionsDir for ${host}. Set it under \`etcd\`: a directory with one subdirectory for each version, one of which ${layoutOn(cluster, host).binDir} links to.`
 
 /** Answers whether a host has the programs of a version or can get them. Only a pull shows whether a registry has an image. */
-export async function canStage(context: ActionContext, staging: Staging): Promise<Answer> {
-  const { cluster, host, version, source } = staging
-  const named = hasVersionsDir(cluster, host)
-  if (named.is !== 'yes') return named
-  const directory = versionDirectory(cluster, host, version)
-  const remote = context.host(host)
-  const pod = isPod(cluster, host)
+export async function canStage(staging: Staging): Promise<Answer> {
+  const { remote, layout, version, source } = staging
+  if (layout.versionsDir === undefined) return hasVersionsDir(staging)
+  const directory = versionDirectory(staging, version)
   // This throws unless a manifest names a version and the container runtime answers.
-  if (pod)
-    await readImage(context, {
-      host,
-      present: (await findPresentImage(context, cluster, host)).image,
-      version,
-    })
+  if (isPod(staging)) await readImage(remote, (await findPresentImage(staging)).image, version)
   const there = await readRemotePrograms(remote, directory)
   if (there) return unlessProblems([whyUnusable(staging, directory, there)])
-  const missing = pod ? undefined : whyNoSource(staging, directory)
+  const missing = isPod(staging) ? undefined : whyNoSource(staging, directory)
   if (missing !== undefined) return no(missing)
   const bytes = Object.values(source?.programs ?? {}).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   return hasRoom(remote, [{ directory, what: `etcd ${version}`, bytes }])
@@ -84,11 +68,11 @@ export async function canStage(context: ActionContext, staging: Staging): Promis
 
 /** Returns why the programs in a directory of a host cannot serve as a version. Those of an image may be another build. */
 export function whyUnusable(
-  { cluster, host, version, source }: Staging,
+  { name: host, layout, version, source }: Staging,
   directory: string,
   there: StagedPrograms,
 ): string | undefined {
-  const ours = isPod(cluster, host) ? {} : (source?.programs ?? {})
+  const ours = isPod({ layout }) ? {} : (source?.programs ?? {})
   const other = programNames.find((name) => ours[name] && ours[name].sha256 !== there.programs[name]?.sha256)
   if (other !== undefined)
     return `${directory}/${other} on ${host} is not the one in ${source?.directory} (SHA-256 ${there.programs[other]?.sha256 ?? 'none: it is missing'} there, ${ours[other]?.sha256} here). Find out which is right, and remove the other.`
@@ -100,16 +84,18 @@ export function whyUnusable(
 
 /** Returns why the worker cannot upload a version. */
 export function whyNoSource(
-  { cluster, host, version, source }: Staging,
+  { cluster, name: host, version, source }: Staging,
   directory: string,
 ): string | undefined {
   if (source) {
     const missing = (['etcd', 'etcdctl'] as const).filter((name) => source.programs[name] === undefined)
     return missing.length > 0 ? `${source.directory} has no ${missing.join(' and no ')}.` : undefined
   }
-  const here =
-    cluster.binaries === undefined
-      ? `the inventory has no \`binaries\` directory for ${cluster.name} to upload it from`
-      : `${join(cluster.binaries, version)} is not on the worker's machine either`
-  return `${host} has no etcd ${version} in ${directory}, and ${here}. Put etcd, etcdctl and etcdutl into one of the two.`
+  return `${host} has no etcd ${version} in ${directory}, and ${noUpload(cluster, version)}. Put etcd, etcdctl and etcdutl into one of the two.`
 }
+
+/** Says, as a clause, that the worker does not have a version. */
+export const noUpload = ({ name, binaries }: Cluster, version: string): string =>
+  binaries === undefined
+    ? `the inventory has no \`binaries\` directory for ${name} to upload it from`
+    : `${join(binaries, version)} is not on the worker's machine either`

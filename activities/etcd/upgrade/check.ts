@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import { type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { findLogsElsewhere } from '../config/logs-elsewhere.ts'
 import { readMember } from '../config/settings-on-host.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { replacements } from './known-flags.ts'
 import { readEtcdProgram } from './programs.ts'
-import { type RefusedSetting, findRefusedSettings, type TriedSetting } from '../config/refused-settings.ts'
+import { type RefusedSetting, findRefusedSettings } from '../config/refused-settings.ts'
 import { versionDirectory } from './can-stage.ts'
 import { canSwitch } from './switch.ts'
+import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
+import { problemsOf } from '../../common/problems.ts'
+import { inspectMembers } from './members-now.ts'
 
 export const binaryCheck = defineAction({
   name: 'etcd.binary.check',
@@ -18,82 +18,61 @@ export const binaryCheck = defineAction({
   doc: "Checks on a host whether the staged etcd of a version accepts the settings of the host's etcd: those in its configuration and those of the running process. Reports each setting that it does not accept, with a replacement if one is known. Starts no member.",
   effect: 'read',
   subject: ['host', 'version'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host'),
-    version: z.string().describe('The version, staged on that host'),
-  }),
+  input: onHostInput.extend({ version: z.string().describe('The version, staged on that host') }),
   output: z.strictObject({
     staged: z.boolean().describe('The version is on the host and runs there'),
     problems: z.array(z.string()).describe('The settings that it does not accept, one sentence each'),
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.7.3' },
-  run: async ({ cluster, host, version }, context) => {
-    const { staged, problems } = await checkSettings(
-      context,
-      clusterNamed(context.inventory, cluster),
-      host,
-      version,
-    )
-    return { staged, problems: [...problems] }
+  run: async (asked, context) => {
+    const { staged, refused } = await checkSettings(etcdHost(asked, context), asked.version)
+    return { staged, problems: refused }
   },
 })
 
-export interface SettingsCheck {
-  readonly staged: boolean
-  readonly settings: readonly TriedSetting[]
-  readonly problems: readonly string[]
-  /** Settings that this version ignores because their names have changed, one sentence each. */
-  readonly warnings: readonly string[]
+/** Inspects a cluster, and does `checkSettings` for each member that has a host. */
+export async function checkMembers(context: ActionContext, cluster: string, wanted: string) {
+  const seen = await inspectMembers(context, cluster)
+  const members = await Promise.all(
+    seen.members
+      .filter(({ host }) => host !== '')
+      .map(async ({ name, host, version }) => {
+        const checked = await checkSettings(etcdHost({ cluster, host }, context), wanted)
+        return { name, host, version, ...checked }
+      }),
+  )
+  return { seen, members }
 }
 
-/** Checks whether a staged version accepts the settings of a host's etcd. Cannot check a version that is not staged. */
-export async function checkSettings(
-  context: ActionContext,
-  cluster: Cluster,
-  host: string,
-  version: string,
-): Promise<SettingsCheck> {
-  const directory = versionDirectory(cluster, host, version)
-  const remote = context.host(host)
-  const staged = await readEtcdProgram(remote, directory)
-  const [settings, elsewhere, switchable] = await Promise.all([
-    readCheckedSettings(remote, layoutOn(cluster, host)),
-    findLogsElsewhere(context, cluster, [host]),
-    canSwitch(context, cluster, host, version),
+/**
+ * Checks whether a host can be switched to a version, and whether that accepts its settings if it is staged. `refused` are
+ * the obstacles, and `ignored` the settings whose names have changed, one sentence each.
+ */
+async function checkSettings(host: EtcdHost, version: string) {
+  const { name, remote, layout } = host
+  const directory = versionDirectory(host, version)
+  const staged = (await readEtcdProgram(remote, directory))?.version === version
+  const [{ found = [], running = [] }, elsewhere, switchable] = await Promise.all([
+    readMember(remote, layout),
+    findLogsElsewhere([host]),
+    canSwitch(host, version),
   ])
-  const obstacles = [...elsewhere, ...(switchable.is === 'yes' ? [] : [switchable.why])]
-  if (staged?.version !== version) return { staged: false, settings, problems: obstacles, warnings: [] }
-  const refused = await findRefusedSettings(remote, `${directory}/etcd`, settings)
-  const instead = await insteadOf(remote, `${directory}/etcd`, refused)
-  return {
-    staged: true,
-    settings,
-    problems: [
-      ...obstacles,
-      ...refused
-        .filter(({ ignored }) => !ignored)
-        .map(
-          ({ flag, value, why }) =>
-            `On ${host}, etcd ${version} does not accept --${flag}=${value}: ${why}. ${instead.get(flag) ?? 'Remove it from the configuration first.'}`,
-        ),
-    ],
-    warnings: refused.flatMap(({ flag, value, ignored }) => {
-      const advice = instead.get(flag)
-      if (!ignored || advice === undefined) return []
-      return [`On ${host}, etcd ${version} ignores ${flag}=${value} in the configuration. ${advice}`]
-    }),
-  }
-}
-
-/** Returns the settings in a member's configuration file, and those of its running process. */
-export async function readCheckedSettings(
-  host: RemoteHost,
-  layout: EtcdLayout,
-): Promise<readonly TriedSetting[]> {
-  const { found, running } = await readMember(host, layout)
-  const all = [...(found ?? []), ...(running ?? [])].map(([flag, { value, way }]) => ({ flag, value, way }))
-  return [...new Map(all.map((setting) => [`${setting.flag}=${setting.value}`, setting])).values()]
+  const all = [...found, ...running].map(([flag, { value, way }]) => ({ flag, value, way }))
+  const settings = [...new Map(all.map((setting) => [`${setting.flag}=${setting.value}`, setting])).values()]
+  const tried = staged ? await findRefusedSettings(remote, `${directory}/etcd`, settings) : []
+  const instead = await insteadOf(remote, `${directory}/etcd`, tried)
+  const refused = tried.map(
+    ({ flag, value, why, ignored }) =>
+      !ignored &&
+      `On ${name}, etcd ${version} does not accept --${flag}=${value}: ${why}. ${instead.get(flag) ?? 'Remove it from the configuration first.'}`,
+  )
+  const ignored = tried
+    .filter((setting) => setting.ignored && instead.has(setting.flag))
+    .map(
+      ({ flag, value }) =>
+        `On ${name}, etcd ${version} ignores ${flag}=${value} in the configuration. ${instead.get(flag)}`,
+    )
+  return { staged, settings, refused: problemsOf(elsewhere, switchable, refused), ignored }
 }
 
 /** Returns advice by flag: the new name of a refused setting, if the program accepts it. */

@@ -1,9 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import { minorOf } from '../client/versions.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { checkSettings } from './check.ts'
+import { checkMembers } from './check.ts'
 import { whyNotDowngrade } from './judge-downgrade.ts'
 import { leaderLast, order, staged } from './upgrade-check.ts'
 
@@ -26,16 +24,7 @@ export const downgradeCheck = defineAction({
   example: { cluster: 'demo', version: '3.5.35' },
   timeoutMs: 180_000,
   run: async ({ cluster: name, version }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
-    const members = await Promise.all(
-      seen.members
-        .filter(({ host }) => host !== '')
-        .map(async ({ name: member, host, version: runs }) => {
-          const { staged, problems } = await checkSettings(context, cluster, host, version)
-          return { name: member, version: runs, refused: problems, staged }
-        }),
-    )
+    const { seen, members } = await checkMembers(context, name, version)
     const { clusterVersion, downgradeTo } = seen
     return {
       problems: [...whyNotDowngrade({ cluster: name, to: version, clusterVersion, downgradeTo, members })],

@@ -1,21 +1,10 @@
 import { minorOf } from '../client/versions.ts'
+import type { UpgradeFacts, UpgradeMember } from './judge-upgrade.ts'
 import { faultTexts, silentMembers } from './known-versions.ts'
 
 /** The facts about a cluster that is to be downgraded. */
-export interface DowngradeFacts {
-  readonly cluster: string
-  /** The version to reach. */
-  readonly to: string
-  readonly clusterVersion: string
-  /** The target of a downgrade that is already enabled; "" without one. */
-  readonly downgradeTo: string
-  readonly members: readonly {
-    readonly name: string
-    /** Its version; "" if it does not answer. */
-    readonly version: string
-    /** The settings that the older etcd does not accept, one sentence each. */
-    readonly refused: readonly string[]
-  }[]
+export interface DowngradeFacts extends Omit<UpgradeFacts, 'auth' | 'members'> {
+  readonly members: readonly Pick<UpgradeMember, 'name' | 'version' | 'refused'>[]
 }
 
 /** Returns what forbids the downgrade of a cluster, one sentence each. Pure. */

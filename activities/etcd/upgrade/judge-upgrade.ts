@@ -1,5 +1,6 @@
 import { compareVersions, minorOf } from '../client/versions.ts'
 import { faultTexts, hops, silentMembers } from './known-versions.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /** The facts about a cluster that is to run another version of etcd. */
 export interface UpgradeFacts {
@@ -39,27 +40,24 @@ export function judgeUpgrade(facts: UpgradeFacts): UpgradeVerdict {
   const { to, members } = facts
   const steps = minorOf(to) - lowestMinor(facts)
   const kind = members.every(({ version }) => version === to) ? 'none' : steps === 0 ? 'patch' : 'minor'
-  if (!known(to)) return { kind, problems: [notKnown(to)], warnings: [] }
+  if (!/^3\.[4-7]\.\d+$/.test(to)) {
+    const problem = `Quorate cannot upgrade to "${to}": give a version from 3.4 to 3.7 in full, such as 3.6.16.`
+    return { kind, problems: [problem], warnings: [] }
+  }
   const wrongStep = stepProblems(facts, steps)
-  const floors = steps === 1 ? floorsOf(facts) : { refuse: [], warn: [] }
   const isRightStep = wrongStep.length === 0
+  const floors = isRightStep && steps === 1 ? floorsOf(facts) : undefined
+  const toChange = isRightStep ? members.filter(({ version }) => version !== to) : []
   return {
     kind,
-    problems: [
-      ...wrongStep,
-      ...faultTexts(to, 'refuse'),
-      ...(isRightStep ? [...floors.refuse, ...ownProblems(facts)] : []),
-    ],
-    warnings: [...faultTexts(to, 'warn'), ...(isRightStep ? floors.warn : [])],
+    problems: problemsOf(
+      wrongStep,
+      faultTexts(to, 'refuse'),
+      floors?.refuse,
+      toChange.map(({ refused, v2 }) => [refused, v2]),
+    ),
+    warnings: problemsOf(faultTexts(to, 'warn'), floors?.warn),
   }
-}
-
-function known(version: string): boolean {
-  return /^3\.\d+\.\d+$/.test(version) && minorOf(version) >= 4 && minorOf(version) <= 7
-}
-
-function notKnown(to: string): string {
-  return `Quorate cannot upgrade to "${to}": give a version from 3.4 to 3.7 in full, such as 3.6.16.`
 }
 
 function lowestMinor({ members, to }: UpgradeFacts): number {
@@ -74,30 +72,23 @@ function stepProblems(facts: UpgradeFacts, steps: number): readonly string[] {
     ? []
     : members.filter(({ version }) => version !== '' && minorOf(version) > minorOf(to))
   const lowest = lowestMinor(facts)
-  return [
-    ...silent,
-    ...(downgradeTo === ''
-      ? []
-      : [
-          `A downgrade of ${cluster} to ${downgradeTo} is under way: finish it with etcd-downgrade, or cancel it.`,
-        ]),
-    ...(higher.length === 0 ? [] : [lowerVersion(cluster, to, higher)]),
-    ...(steps > 0 && clusterVersion === '' && silent.length === 0
-      ? [
-          `The cluster version of ${cluster} is unknown: its members must answer the worker's \`GET /version\` on their client and peer URLs.`,
-        ]
-      : []),
-    ...(steps > 1
-      ? [
-          `etcd can only be upgraded one minor version at a time: ${cluster} runs 3.${lowest}, so ${to} comes after 3.${lowest + 1}.`,
-        ]
-      : []),
-    ...(clusterVersion !== '' && minorOf(clusterVersion) > minorOf(to) && higher.length === 0
-      ? [
-          `The cluster version of ${cluster} is ${clusterVersion} already, so etcd ${to} would not start in it.`,
-        ]
-      : []),
-  ]
+  return problemsOf(
+    silent,
+    downgradeTo !== '' &&
+      `A downgrade of ${cluster} to ${downgradeTo} is under way: finish it with etcd-downgrade, or cancel it.`,
+    higher.length > 0 &&
+      `${to} is a lower minor version (${higher.map(({ name, version }) => `${name} runs ${version}`).join(', ')}): etcd would not start, or would damage its data. Use etcd-downgrade for ${cluster}.`,
+    steps > 0 &&
+      clusterVersion === '' &&
+      silent.length === 0 &&
+      `The cluster version of ${cluster} is unknown: its members must answer the worker's \`GET /version\` on their client and peer URLs.`,
+    steps > 1 &&
+      `etcd can only be upgraded one minor version at a time: ${cluster} runs 3.${lowest}, so ${to} comes after 3.${lowest + 1}.`,
+    clusterVersion !== '' &&
+      minorOf(clusterVersion) > minorOf(to) &&
+      higher.length === 0 &&
+      `The cluster version of ${cluster} is ${clusterVersion} already, so etcd ${to} would not start in it.`,
+  )
 }
 
 /** Returns true if this reverts an unfinished upgrade. That is possible while one member still runs the older version. */
@@ -109,17 +100,10 @@ function isRevert({ to, clusterVersion, members }: UpgradeFacts): boolean {
   )
 }
 
-function lowerVersion(cluster: string, to: string, higher: readonly UpgradeMember[]): string {
-  const who = higher.map(({ name, version }) => `${name} runs ${version}`).join(', ')
-  return `${to} is a lower minor version (${who}): etcd would not start, or would damage its data. Use etcd-downgrade for ${cluster}.`
-}
-
-function floorsOf({ cluster, auth, members, to }: UpgradeFacts): {
-  readonly refuse: string[]
-  readonly warn: string[]
-} {
+/** Judges the conditions of the step to the next minor version. */
+function floorsOf({ cluster, auth, members, to }: UpgradeFacts) {
   const hop = hops.find(({ from }) => from === minorOf(to) - 1)
-  if (!hop) return { refuse: [], warn: [] }
+  if (!hop) return undefined
   const below = members.filter(
     ({ version }) => minorOf(version) === hop.from && compareVersions(version, hop.floor) < 0,
   )
@@ -128,20 +112,10 @@ function floorsOf({ cluster, auth, members, to }: UpgradeFacts): {
       `${name} runs ${version}, and every member must run ${hop.floor} or later before an upgrade to 3.${hop.from + 1}: ${hop.why}. Upgrade to that patch first.`,
   )
   const forAuth =
-    auth && hop.notWithAuth !== undefined
-      ? [
-          auth === 'unknown'
-            ? `It is unknown whether ${cluster} uses authentication, because no leader answers: ${hop.notWithAuth}. Bring the cluster back first.`
-            : `${cluster} uses authentication: ${hop.notWithAuth}. Block all clients and disable authentication (etcdctl auth disable) until the upgrade is finished.`,
-        ]
-      : []
-  return hop.verdict === 'refuse'
-    ? { refuse: [...forAuth, ...texts], warn: [] }
-    : { refuse: forAuth, warn: texts }
-}
-
-function ownProblems({ members, to }: UpgradeFacts): readonly string[] {
-  return members
-    .filter(({ version }) => version !== to)
-    .flatMap(({ refused, v2 }) => [...refused, ...(v2 === '' ? [] : [v2])])
+    auth &&
+    hop.notWithAuth &&
+    (auth === 'unknown'
+      ? `It is unknown whether ${cluster} uses authentication, because no leader answers: ${hop.notWithAuth}. Bring the cluster back first.`
+      : `${cluster} uses authentication: ${hop.notWithAuth}. Block all clients and disable authentication (etcdctl auth disable) until the upgrade is finished.`)
+  return { refuse: [forAuth, hop.verdict === 'refuse' && texts], warn: hop.verdict === 'warn' && texts }
 }

@@ -12,7 +12,7 @@ export interface KnownFault {
  * The known faults. `from` and `to` are the first and the last release with the fault.
  * Sources: the issues and advisories named, and etcd's CHANGELOG-3.5, -3.6 and -3.7 for the release that has the fix.
  */
-export const knownFaults: readonly KnownFault[] = [
+const knownFaults: readonly KnownFault[] = [
   {
     from: '3.5.0',
     to: '3.5.2',
@@ -64,11 +64,8 @@ export const knownFaults: readonly KnownFault[] = [
 ]
 
 /** The faults of one version. */
-export function faultsOf(
-  version: string,
-  faults: readonly KnownFault[] = knownFaults,
-): readonly KnownFault[] {
-  return faults.filter(
+export function faultsOf(version: string): readonly KnownFault[] {
+  return knownFaults.filter(
     ({ from, to }) => compareVersions(version, from) >= 0 && compareVersions(version, to) <= 0,
   )
 }

@@ -1,16 +1,14 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { EtcdError } from '../client/errors.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
-import { no, yes } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { until } from '../../common/until.ts'
 import { hasOldLog } from './old-log.ts'
+import { type MemberHost, memberHosts } from '../host/etcd-host.ts'
+import { leaderHost, inspectMembers } from './members-now.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const logRenew = defineAction({
   name: 'etcd.log.renew',
@@ -30,37 +28,26 @@ export const logRenew = defineAction({
       name: 'leader-takes-entries',
       requires: 'The cluster has a leader on a host of the inventory, and no alarm.',
       inputs: ['cluster'],
-      check: async ({ cluster }, context) => {
-        const leader = await leaderOf(context, clusterNamed(context.inventory, cluster))
-        return 'why' in leader ? no(leader.why) : yes
-      },
+      check: unlessRefused(findLeader),
     },
   ],
-  probe: async ({ cluster: name }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const needing = await stillOld(context, cluster, await allSettings(context, cluster))
+  probe: async ({ cluster }, context) => {
+    const needing = await stillOld(await readLogSettings(cluster, context))
     return needing.length === 0 ? { entries: 0, members: [] } : undefined
   },
-  run: async ({ cluster: name }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const all = await allSettings(context, cluster)
-    const needing = await stillOld(context, cluster, all)
-    const leader = await leaderOf(context, cluster)
-    if ('why' in leader) throw new RefusedError(leader.why, { precondition: 'leader-takes-entries' })
+  run: async (asked, context) => {
+    const all = await readLogSettings(asked.cluster, context)
+    const needing = await stillOld(all)
+    const leader = await findLeader(asked, context)
     const most = Math.max(...all.map(({ snapshotCount }) => snapshotCount)) + 2 * perRound
     let entries = 0
-    for (let left = needing; left.length > 0; left = await stillOld(context, cluster, left)) {
+    for (let left = needing; left.length > 0; left = await stillOld(left)) {
       if (entries >= most) {
-        await lastSnapshots(context, cluster, left, entries)
+        await awaitSnapshots(context, asked.cluster, left, entries)
         break
       }
-      context.progress({
-        text: left.map(({ member }) => member).join(', '),
-        done: entries,
-        total: most,
-        unit: 'entries',
-      })
-      await addEntries(leader.value, context.signal)
+      context.progress({ text: namesOf(left), done: entries, total: most, unit: 'entries' })
+      await addEntries(leader, context.signal)
       entries += perRound
     }
     return { entries, members: needing.map(({ member }) => member) }
@@ -70,49 +57,36 @@ export const logRenew = defineAction({
 const perRound = 2000
 const parallelCalls = 32
 
-interface MemberLog {
-  readonly member: string
-  readonly host: string
+interface MemberLog extends MemberHost {
   readonly walDir: string | undefined
   /** Number of log entries between two raft snapshots. */
   readonly snapshotCount: number
 }
 
-const allSettings = (context: ActionContext, cluster: Cluster): Promise<readonly MemberLog[]> =>
-  Promise.all(
-    Object.entries(cluster.members).map(([member, host]) => settingsOf(context, cluster, member, host)),
+const namesOf = (logs: readonly MemberLog[]): string => logs.map(({ member }) => member).join(', ')
+
+function readLogSettings(cluster: string, context: ActionContext): Promise<readonly MemberLog[]> {
+  return Promise.all(
+    memberHosts(cluster, context).map(async (host) => {
+      const settings = await readSettings(host.remote, host.layout)
+      const snapshotCount = Number(settings?.get('snapshot-count')) || 10_000
+      return { ...host, walDir: settings?.get('wal-dir'), snapshotCount }
+    }),
   )
-
-async function settingsOf(
-  context: ActionContext,
-  cluster: Cluster,
-  member: string,
-  host: string,
-): Promise<MemberLog> {
-  const settings = await readSettings(context.host(host), layoutOn(cluster, host))
-  const count = Number(settings?.get('snapshot-count') ?? 10_000)
-  return { member, host, walDir: settings?.get('wal-dir'), snapshotCount: count || 10_000 }
 }
 
-async function stillOld(
-  context: ActionContext,
-  cluster: Cluster,
-  seats: readonly MemberLog[],
-): Promise<readonly MemberLog[]> {
-  const old = await Promise.all(seats.map((seat) => hasOldLog(context, cluster, seat)))
-  return seats.filter((_seat, index) => old[index])
+async function stillOld(logs: readonly MemberLog[]): Promise<readonly MemberLog[]> {
+  const old = await Promise.all(logs.map((log) => hasOldLog(log, log.walDir)))
+  return logs.filter((_, index) => old[index])
 }
 
-async function leaderOf(
-  context: ActionContext,
-  cluster: Cluster,
-): Promise<{ readonly value: EtcdEndpoint } | { readonly why: string }> {
-  const etcd = context.cluster(cluster.name)
-  const seen = await inspectCluster(cluster, etcd, { hash: false, signal: context.signal })
-  const host = seen.byName[seen.leader]?.host
-  if (host === undefined || host === '' || seen.alarms.length > 0)
-    return { why: `${cluster.name} is not healthy: ${seen.problems.join(' ')}` }
-  return { value: etcd.endpoint(host) }
+async function findLeader({ cluster }: { readonly cluster: string }, context: ActionContext) {
+  const seen = await inspectMembers(context, cluster)
+  const host = leaderHost(seen)
+  if (host !== undefined && seen.alarms.length === 0) return context.cluster(cluster).endpoint(host)
+  throw new RefusedError(`${cluster} is not healthy: ${seen.problems.join(' ')}`, {
+    precondition: 'leader-takes-entries',
+  })
 }
 
 /** Adds `perRound` entries to the log. Ignores errors of etcd, because the next round adds the missing entries. */
@@ -131,19 +105,19 @@ async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<
 }
 
 /** Waits for the last raft snapshots, which members may still be writing to disk. Throws `ActionError` after a timeout. */
-function lastSnapshots(
+function awaitSnapshots(
   context: ActionContext,
-  cluster: Cluster,
+  cluster: string,
   left: readonly MemberLog[],
   entries: number,
 ) {
-  return until(async () => ((await stillOld(context, cluster, left)).length === 0 ? true : undefined), {
+  return until(async () => ((await stillOld(left)).length === 0 ? true : undefined), {
     timeoutMs: 15_000,
     everyMs: 1000,
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `${left.map(({ member }) => member).join(', ')} took no new raft snapshot, although ${entries} entries were added to the log of ${cluster.name}. Check snapshot-count and the disk there, then retry.`,
+        `${namesOf(left)} took no new raft snapshot, although ${entries} entries were added to the log of ${cluster}. Check snapshot-count and the disk there, then retry.`,
       ),
   })
 }

@@ -1,10 +1,9 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { minorOf } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 /** The part of the log that a member reads when it starts. */
 export interface LogBeginning {
@@ -27,14 +26,9 @@ export function needsRenewal({ snapshotVersion, oldForm }: LogBeginning): boolea
 }
 
 /** Reads the log of a member and applies `needsRenewal`. */
-export async function hasOldLog(
-  context: ActionContext,
-  cluster: Cluster,
-  { host, walDir }: { readonly host: string; readonly walDir: string | undefined },
-): Promise<boolean> {
-  const { dataDir } = layoutOn(cluster, host)
-  const argv = ['sh', '-c', lookScript, 'sh', dataDir, walDir ?? `${dataDir}/member/wal`]
-  const exited = await context.host(host).exec({ reads: true, argv, privileged: true, timeoutMs: 120_000 })
+export async function hasOldLog({ name: host, remote, layout }: EtcdHost, walDir?: string): Promise<boolean> {
+  const words = [layout.dataDir, walDir ?? `${layout.dataDir}/member/wal`]
+  const exited = await askScript(remote, lookScript, words, { timeoutMs: 120_000 })
   const [, snapshotVersion = '', oldForm] = /^snapshot=(\S*)\nold=(yes|no)$/m.exec(exited.stdout) ?? []
   if (exited.code !== 0 || oldForm === undefined)
     throw new ActionError(`The write-ahead log of etcd on ${host} could not be read: ${whyFailed(exited)}.`)

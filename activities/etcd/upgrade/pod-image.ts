@@ -1,45 +1,34 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { manifestFunctions } from '../config/manifest-place.ts'
 import { imageIn } from '../config/pod-edit.ts'
-import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { podManifestOf } from '../managers/static-pod.ts'
 import { listImages } from './image.ts'
 import { imageOfVersion, versionOfImage, whyNoVersion } from './image-name.ts'
+import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { readOutput } from '../host/ask.ts'
+
+export const isPod = ({ layout }: Pick<EtcdHost, 'layout'>): boolean =>
+  podManifestOf(layout.service) !== undefined
 
 /** Returns the image of a version for a host with static pods. `present` is the image that the host has now. */
-export async function readImage(
-  context: ActionContext,
-  { host, present, version }: { readonly host: string; readonly present: string; readonly version: string },
-): Promise<string> {
+export async function readImage(host: RemoteHost, present: string, version: string): Promise<string> {
   if (versionOfImage(present) === version) return present
-  return imageOfVersion(present, version, await listImages(context.host(host), version))
-}
-
-/** The etcd of a host with static pods. */
-interface PodPrograms {
-  readonly image: string
-  readonly version: string
-  /** The target of `binDir`; "" without one. */
-  readonly link: string
+  return imageOfVersion(present, version, await listImages(host, version))
 }
 
 /**
  * Returns the image that etcd has on a host, or gets there. A spare gets that of the members: a manifest that it has kept
- * from an earlier member may be of an older version. Throws `RefusedError` if no manifest names a version.
+ * from an earlier member may be of an older version. `link` is the target of `binDir`, or "". Throws `RefusedError` if no
+ * manifest names a version.
  */
-export async function findPresentImage(
-  context: ActionContext,
-  cluster: Cluster,
-  host: string,
-): Promise<PodPrograms> {
-  const { link, started, image: own } = await lookAt(context, cluster, host)
-  const counts = own !== undefined && (started || memberOn(cluster, host) !== undefined)
-  const image = counts ? own : ((await imageOfMembers(context, cluster)) ?? own)
+export async function findPresentImage(host: EtcdHost) {
+  const { cluster } = host
+  const { link, started, image: own } = await lookAt(host)
+  const counts = own !== undefined && (started || memberOn(cluster, host.name) !== undefined)
+  const image = counts ? own : ((await imageOfMembers(host)) ?? own)
   const version = image === undefined ? undefined : versionOfImage(image)
   if (image !== undefined && version !== undefined) return { image, version, link }
   throw new RefusedError(
@@ -51,24 +40,17 @@ export async function findPresentImage(
 }
 
 /** Returns the target of `binDir`, and the image in the manifest from which etcd starts next. */
-async function lookAt(context: ActionContext, cluster: Cluster, name: string) {
-  const { config, binDir } = layoutOn(cluster, name)
-  const argv = ['sh', '-c', lookScript, 'sh', config.path, binDir]
-  const exited = await context.host(name).exec({ reads: true, argv, privileged: true })
-  if (exited.code !== 0)
-    throw new ActionError(`${config.path} on ${name} could not be read: ${whyFailed(exited)}.`)
-  const [link = '', state, ...lines] = exited.stdout.split('\n')
+async function lookAt({ remote, layout: { config, binDir } }: EtcdHost) {
+  const output = await readOutput(remote, config.path, lookScript, [config.path, binDir])
+  const [link = '', state, ...lines] = output.split('\n')
   const text = lines.join('\n')
   return { link, started: state === 'started', ...(text.trim() !== '' && { image: imageIn(text) }) }
 }
 
 /** Returns the image of the first member that has a manifest. Asks all at once, because a lost host answers slowly. */
-async function imageOfMembers(context: ActionContext, cluster: Cluster): Promise<string | undefined> {
-  const looks = await waitForAll(
-    Object.values(cluster.members)
-      .filter((host) => podManifestOf(layoutOn(cluster, host).service) !== undefined)
-      .map((host) => attempt(() => lookAt(context, cluster, host))),
-  )
+async function imageOfMembers({ cluster, context }: EtcdHost): Promise<string | undefined> {
+  const pods = memberHosts(cluster, context).filter(isPod)
+  const looks = await waitForAll(pods.map((host) => attempt(() => lookAt(host))))
   return looks.flatMap((look) => ('value' in look ? (look.value.image ?? []) : []))[0]
 }
 

@@ -1,12 +1,13 @@
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { findPresentImage } from './pod-image.ts'
+import { findProgramSource } from './can-stage.ts'
 import { stageOn } from './stage.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /**
  * A host with static pods has no programs of etcd outside of its containers, and much of what a run does needs them. So
@@ -24,7 +25,8 @@ export function withEtcdBinaries(
     if (cluster !== undefined) {
       const host: ActionContext['host'] = (name) => bare.host(name, name === sent.host ? at : undefined)
       const bringing =
-        brought.get(sent.host) ?? inTurn(sent.host, () => bring({ ...bare, host }, cluster, sent.host))
+        brought.get(sent.host) ??
+        inTurn(sent.host, () => bring(etcdHost({ cluster, host: sent.host }, { ...bare, host })))
       brought.set(sent.host, bringing)
       await bringing
     }
@@ -50,14 +52,15 @@ function inTurn(host: string, work: () => Promise<void>): Promise<void> {
   return turn
 }
 
-async function bring(context: ActionContext, cluster: Cluster, name: string): Promise<void> {
-  const { binDir, versionsDir = '' } = layoutOn(cluster, name)
-  const { image, version, link } = await findPresentImage(context, cluster, name)
+async function bring(host: EtcdHost): Promise<void> {
+  const { name, remote, layout } = host
+  const { binDir, versionsDir = '' } = layout
+  const { image, version, link } = await findPresentImage(host)
   const directory = `${versionsDir}/${version}`
   if (link === directory) return
-  await stageOn(context, { cluster, host: name, version, image })
+  await stageOn({ ...host, version, image, source: await findProgramSource(host.cluster, version) })
   const argv = ['sh', '-c', linkScript, 'link', directory, binDir]
-  const linked = await context.host(name).exec({ argv, privileged: true })
+  const linked = await remote.exec({ argv, privileged: true })
   if (linked.code !== 0)
     throw new ActionError(`${binDir} on ${name} could not be linked to ${directory}: ${whyFailed(linked)}.`)
 }

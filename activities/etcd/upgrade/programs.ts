@@ -6,6 +6,7 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { readOutput } from '../host/ask.ts'
 
 export const programNames = ['etcd', 'etcdctl', 'etcdutl'] as const
 export type ProgramName = (typeof programNames)[number]
@@ -81,32 +82,25 @@ export async function readRemotePrograms(
   if (!etcd) return undefined
   const programs = lines.flatMap((line) => {
     const [, name, sizeBytes, sha256] = /^program (\w+) (\d+) ([0-9a-f]{64})$/.exec(line) ?? []
-    return isProgram(name) && sha256 !== undefined ? [[name, { sha256, sizeBytes: Number(sizeBytes) }]] : []
+    return name && sha256 ? [[name, { sha256, sizeBytes: Number(sizeBytes) }]] : []
   })
   return { programs: Object.fromEntries(programs), ...etcd }
 }
 
 async function look(host: RemoteHost, directory: string, script: string): Promise<readonly string[]> {
-  const { code, stdout, stderr } = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', script, 'sh', directory],
-    privileged: true,
-    timeoutMs: 60_000,
-  })
-  if (code === 0) return stdout.split('\n').filter(Boolean)
-  throw new ActionError(`${directory} on ${host.name} could not be read: ${stderr.trim()}.`)
+  return (await readOutput(host, directory, script, [directory], { timeoutMs: 60_000 })).split('\n')
 }
 
 function etcdIn(lines: readonly string[]): EtcdProgram | undefined {
   const said = lines.find((line) => line.startsWith('said '))?.slice('said '.length)
   if (said === undefined) return undefined
-  const version = /[Vv]ersion: *v?(\d+\.\d+\.\d+\S*)/.exec(said)?.[1]
+  const version = versionIn(said)
   return version === undefined ? { whyNot: said || 'no output' } : { version }
 }
 
-function isProgram(name: string | undefined): name is ProgramName {
-  return programNames.some((known) => known === name)
-}
+/** Returns the version in the output of `etcd --version`. */
+export const versionIn = (said: string): string | undefined =>
+  /[Vv]ersion: *v?(\d+\.\d+\.\d+\S*)/.exec(said)?.[1]
 
 /** Argument: directory. */
 const digestsScript = `${digestFunction}

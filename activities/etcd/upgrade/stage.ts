@@ -1,16 +1,13 @@
 import { join } from 'node:path'
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { allOf } from '../../common/answer.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import {
   canStage,
-  isPod,
   type ProgramSource,
   findProgramSource,
   type Staging,
@@ -20,9 +17,19 @@ import {
 } from './can-stage.ts'
 import { bringImage, extractPrograms } from './image.ts'
 import { isPinned } from './image-name.ts'
-import { readImage, findPresentImage } from './pod-image.ts'
+import { findPresentImage, isPod, readImage } from './pod-image.ts'
 import { type Programs, readRemotePrograms } from './programs.ts'
 import { uploadFile } from './upload.ts'
+import { etcdHost, runScript } from '../host/etcd-host.ts'
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  version: z
+    .string()
+    .regex(/^\d+\.\d+\.\d+$/)
+    .describe('The version, such as 3.6.16'),
+  hosts: z.array(z.string()).default([]).describe("The hosts to copy it to; default: every member's host"),
+})
 
 export const binaryStage = defineAction({
   name: 'etcd.binary.stage',
@@ -30,14 +37,7 @@ export const binaryStage = defineAction({
   doc: "Copies etcd, etcdctl and etcdutl of a version to VERSIONSDIR/VERSION on the hosts, all at the same time. Takes them from the cluster's `binaries` directory on the worker's machine and compares SHA-256 on both ends. For a static pod, the host's container runtime also gets the image of that version, which has the programs too. Uses the programs that are already on a host. Does not affect a running etcd. Refuses if the programs on a host differ from those of the worker, or report another version.",
   effect: 'change',
   subject: ['version', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    version: z
-      .string()
-      .regex(/^\d+\.\d+\.\d+$/)
-      .describe('The version, such as 3.6.16'),
-    hosts: z.array(z.string()).default([]).describe("The hosts to copy it to; default: every member's host"),
-  }),
+  input,
   output: z.strictObject({
     version: z.string().describe('The version'),
     sha256: z.record(z.string(), z.string()).describe('SHA-256 of each program'),
@@ -51,32 +51,18 @@ export const binaryStage = defineAction({
       requires:
         "Each host has a versionsDir. The version is there and equals the worker's, or the worker has it and the host has room for it, or it comes from an image.",
       inputs: ['cluster', 'version', 'hosts'],
-      check: async ({ cluster: name, version, hosts }, context) => {
-        const cluster = clusterNamed(context.inventory, name)
-        const source = await findProgramSource(cluster, version)
-        const each = (host: string) =>
-          canStage(context, { cluster, host, version, ...(source && { source }) })
-        return allOf(await waitForAll(hostsFor(cluster, hosts).map(each)))
-      },
+      check: async (asked, context) =>
+        allOf(await waitForAll((await planStaging(asked, context)).map(canStage))),
     },
   ],
-  run: async ({ cluster: name, version, hosts }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const source = await findProgramSource(cluster, version)
+  run: async (asked, context) => {
     const staged = await waitForAll(
-      hostsFor(cluster, hosts).map(async (host) => {
-        const image = isPod(cluster, host) ? await bringImageOf(context, cluster, host, version) : undefined
-        return stageOn(context, {
-          cluster,
-          host,
-          version,
-          ...(source && { source }),
-          ...(image && { image }),
-        })
-      }),
+      (await planStaging(asked, context)).map(async (staging) =>
+        stageOn({ ...staging, image: isPod(staging) ? await bringImageOf(staging) : undefined }),
+      ),
     )
     return {
-      version,
+      version: asked.version,
       sha256: Object.fromEntries(
         Object.entries(staged[0]?.programs ?? {}).map(([program, { sha256 }]) => [program, sha256]),
       ),
@@ -85,16 +71,24 @@ export const binaryStage = defineAction({
   },
 })
 
-const hostsFor = ({ members }: Cluster, hosts: readonly string[]): readonly string[] =>
-  hosts.length > 0 ? hosts : Object.values(members)
+async function planStaging(
+  { cluster: name, version, hosts }: z.output<typeof input>,
+  context: ActionContext,
+) {
+  const cluster = clusterNamed(context.inventory, name)
+  const source = await findProgramSource(cluster, version)
+  const names = hosts.length > 0 ? hosts : Object.values(cluster.members)
+  return names.map((host): Staging => ({ ...etcdHost({ cluster, host }, context), version, source }))
+}
 
 /** Brings the image of a version to a host, and returns its name. Its digest is known only once the host has it. */
-async function bringImageOf(context: ActionContext, cluster: Cluster, host: string, version: string) {
-  const { image: present } = await findPresentImage(context, cluster, host)
-  const image = await readImage(context, { host, present, version })
+async function bringImageOf(staging: Staging) {
+  const { name: host, remote, version } = staging
+  const { image: present } = await findPresentImage(staging)
+  const image = await readImage(remote, present, version)
   if (!isPinned(present) || isPinned(image)) return image
-  await bringImage(context, { host: context.host(host), image })
-  const pinned = await readImage(context, { host, present, version })
+  await bringImage(staging, image)
+  const pinned = await readImage(remote, present, version)
   if (isPinned(pinned)) return pinned
   throw new ActionError(
     `The manifest on ${host} pins its image by a digest, and the container runtime there knows none for ${image}. Pull that image from a registry, or remove the digest from the manifest.`,
@@ -108,28 +102,19 @@ interface Staged {
 }
 
 /** Copies the programs of a version to a host. For a static pod, the host gets the image too. */
-export async function stageOn(context: ActionContext, asked: Staging): Promise<Staged> {
-  const { cluster, host, version, image, source = await findProgramSource(cluster, version) } = asked
-  const staging = { ...asked, ...(source && { source }) }
-  const directory = versionDirectory(cluster, host, version)
-  const remote = context.host(host)
-  if (image !== undefined) await bringImage(context, { host: remote, image })
+export async function stageOn(staging: Staging): Promise<Staged> {
+  const { name: host, remote, version, image, source } = staging
+  const directory = versionDirectory(staging, version)
+  if (image !== undefined) await bringImage(staging, image)
   const there = await readRemotePrograms(remote, directory)
   if (there) {
     refuseFor(whyUnusable(staging, directory, there))
     return { host, programs: there.programs, uploaded: false }
   }
-  if (image !== undefined) {
-    const copied = await extractPrograms(context, {
-      host: remote,
-      image,
-      directory,
-      all: source !== undefined,
-    })
-    if (copied) return stageOn(context, staging)
-  }
+  if (image !== undefined && (await extractPrograms(staging, image, directory, source !== undefined)))
+    return stageOn(staging)
   refuseFor(whyNoSource(staging, directory))
-  if (source) await upload(context, staging, source, directory)
+  if (source) await upload(staging, source, directory)
   const after = await readRemotePrograms(remote, directory)
   if (!after) throw new ActionError(`${directory} on ${host} was written, but has no etcd.`)
   refuseFor(whyUnusable(staging, directory, after))
@@ -142,14 +127,8 @@ function refuseFor(why: string | undefined): void {
 }
 
 /** Uploads the programs to a temporary directory of this run, checks them, and renames it to the version's directory. */
-async function upload(
-  context: ActionContext,
-  staging: Staging,
-  source: ProgramSource,
-  directory: string,
-): Promise<void> {
-  const { host } = staging
-  const remote = context.host(host)
+async function upload(staging: Staging, source: ProgramSource, directory: string): Promise<void> {
+  const { name: host, remote, context } = staging
   // Hosts on one machine may share the directory.
   const part = `${directory}.quorate-${context.run.key}-${plainName(host)}`
   const files = Object.entries(source.programs)
@@ -157,23 +136,15 @@ async function upload(
   let done = 0
   for (const [name, { sha256, sizeBytes }] of files) {
     context.progress({ text: `${host}: ${name}`, done, total, unit: 'bytes' })
-    const to = `${part}/${name}`
-    await uploadFile(remote, {
-      from: join(source.directory, name),
-      to,
-      sha256,
-      mode: '0755',
-      signal: context.signal,
-    })
+    const [from, to] = [join(source.directory, name), `${part}/${name}`]
+    await uploadFile(remote, { from, to, sha256, mode: '0755', signal: context.signal })
     done += sizeBytes
   }
   const arrived = await readRemotePrograms(remote, part)
   if (arrived) refuseFor(whyUnusable(staging, part, arrived))
-  await remote.job(
-    jobKey(context, `place-${staging.version}-${host}`),
-    { argv: ['sh', '-c', placeScript, 'place', part, directory] },
-    { signal: context.signal },
-  )
+  await runScript(staging, placeScript, ['place', part, directory], {
+    part: `place-${staging.version}-${host}`,
+  })
 }
 
 /**

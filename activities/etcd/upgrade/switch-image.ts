@@ -1,20 +1,18 @@
 import { dirname } from 'node:path/posix'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { type Answer, no } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { compareVersions } from '../client/versions.ts'
 import { readConfig } from '../config/config-file.ts'
 import { keptManifest } from '../config/manifest-place.ts'
-import { type PodHost, restoreManifest, writeManifest } from '../config/manifest-write.ts'
+import { restoreManifest, writeManifest } from '../config/manifest-write.ts'
 import { imageIn, withImage } from '../config/pod-edit.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { versionOfImage, whyNoVersion } from './image-name.ts'
 import { readImage } from './pod-image.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /** Answers whether the manifest on a host can get the image of another version. */
-export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, version: string): Promise<Answer> {
+export async function canSwitchImage({ remote: host, layout }: EtcdHost, version: string): Promise<Answer> {
   const { path } = layout.config
   const text = await readConfig(host, layout)
   if (text === undefined) return no(`There is no manifest ${path} on ${host.name}.`)
@@ -31,19 +29,19 @@ export async function canSwitchImage(host: RemoteHost, layout: EtcdLayout, versi
 }
 
 /** Writes the image of a version into the manifest from which etcd starts next. Returns the version before. */
-export async function switchImage(context: ActionContext, place: PodHost, version: string): Promise<string> {
-  const { host, layout } = place
-  const text = await readConfig(context.host(host), layout)
-  if (text === undefined) throw new ActionError(`The manifest ${layout.config.path} on ${host} is gone.`)
+export async function switchImage(host: EtcdHost, version: string): Promise<string> {
+  const { name, remote, layout } = host
+  const text = await readConfig(remote, layout)
+  if (text === undefined) throw new ActionError(`The manifest ${layout.config.path} on ${name} is gone.`)
   const present = imageIn(text)
-  const changed = withImage(text, await readImage(context, { host, present, version }))
-  await writeManifest(context, place, { text: changed, before: text, of: 'image' })
+  const changed = withImage(text, await readImage(remote, present, version))
+  await writeManifest(host, { text: changed, before: text, of: 'image' })
   return versionOfImage(present) ?? ''
 }
 
 /** Restores the manifest as it was before `switchImage`. Returns its version, or "" if it names none. */
-export async function restoreImage(context: ActionContext, place: PodHost): Promise<string> {
-  await restoreManifest(context, place, 'image')
-  const text = await readConfig(context.host(place.host), place.layout)
+export async function restoreImage(host: EtcdHost): Promise<string> {
+  await restoreManifest(host, 'image')
+  const text = await readConfig(host.remote, host.layout)
   return text === undefined ? '' : (versionOfImage(imageIn(text)) ?? '')
 }

@@ -1,24 +1,19 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { versionStaged } from '../../../dsl/inventory/cluster-model.ts'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { type Answer, no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { readEtcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
-import { hasVersionsDir, isPod, versionDirectory } from './can-stage.ts'
+import { hasVersionsDir, versionDirectory } from './can-stage.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { podManifestOf } from '../managers/static-pod.ts'
-
-const input = {
-  cluster: z.string().describe('The cluster'),
-  host: z.string().describe('The host'),
-}
+import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
+import { imageAllows, readNextVersion } from './next-version.ts'
+import { isPod } from './pod-image.ts'
+import { serviceManager } from '../managers/manager.ts'
+import { succeeds } from '../host/ask.ts'
 
 export const binarySwitch = defineAction({
   name: 'etcd.binary.switch',
@@ -26,8 +21,7 @@ export const binarySwitch = defineAction({
   doc: "Makes a host's binDir provide a staged version. If binDir is a link, it then points to VERSIONSDIR/VERSION; otherwise each program in it becomes a link to the staged one. For a static pod, the manifest gets the image of that version. Keeps the former links or programs for etcd.binary.restore. A running etcd is not affected; the next start uses the new version.",
   effect: 'change',
   subject: ['host', 'version'],
-  input: z.strictObject({
-    ...input,
+  input: onHostInput.extend({
     version: z
       .string()
       .regex(/^\d+\.\d+\.\d+$/)
@@ -43,10 +37,9 @@ export const binarySwitch = defineAction({
     {
       name: 'programs-replaceable',
       requires:
-        'The host has a versionsDir and a writable binDir, or a manifest whose image names a version and whose probes the new one answers.',
+        'The host has a versionsDir and a writable binDir, or a manifest whose image names a version and whose probes the new one answers. A container has an image of that version.',
       inputs: ['cluster', 'host', 'version'],
-      check: ({ cluster, host, version }, context) =>
-        canSwitch(context, clusterNamed(context.inventory, cluster), host, version),
+      check: (asked, context) => canSwitch(etcdHost(asked, context), asked.version),
     },
     {
       name: 'programs-obtainable',
@@ -54,7 +47,7 @@ export const binarySwitch = defineAction({
       inputs: ['cluster', 'host', 'version'],
       establishedBy: ['etcd.binary.stage', 'etcd.binary.match'],
       check: async ({ cluster, host, version }, context) => {
-        const directory = versionDirectory(clusterNamed(context.inventory, cluster), host, version)
+        const directory = versionDirectory(etcdHost({ cluster, host }, context), version)
         const staged = await readEtcdProgram(context.host(host), directory)
         if (staged?.version === version) return yes
         return no(
@@ -63,51 +56,41 @@ export const binarySwitch = defineAction({
       },
     },
   ],
-  run: async ({ cluster: name, host, version }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const layout = layoutOn(cluster, host)
-    if (isPod(cluster, host))
-      return { version, former: await switchImage(context, { host, layout }, version) }
-    const present = await readEtcdProgram(context.host(host), layout.binDir)
-    await switchPrograms(context, cluster, host, version)
+  run: async ({ version, ...where }, context) => {
+    const host = etcdHost(where, context)
+    if (isPod(host)) return { version, former: await switchImage(host, version) }
+    const present = await readEtcdProgram(host.remote, host.layout.binDir)
+    await switchPrograms(host, version)
     return { version, former: present?.version ?? '' }
   },
 })
 
 /** Answers whether a host can be switched to another version, once that is staged. */
-export async function canSwitch(
-  context: ActionContext,
-  cluster: Cluster,
-  host: string,
-  version: string,
-): Promise<Answer> {
-  const layout = layoutOn(cluster, host)
-  const remote = context.host(host)
-  if (layout.versionsDir === undefined) return hasVersionsDir(cluster, host)
-  if (isPod(cluster, host)) return canSwitchImage(remote, layout, version)
-  const { binDir } = layout
-  const { code } = await remote.exec({ reads: true, argv: ['test', '-L', binDir], privileged: true })
-  return hasRoom(remote, [
-    { directory: code === 0 ? dirname(binDir) : binDir, what: 'a link to etcd', bytes: 1 },
-  ])
+export async function canSwitch(host: EtcdHost, version: string): Promise<Answer> {
+  const { binDir, versionsDir, service } = host.layout
+  const ofImage = serviceManager(service).hasFixedImage
+    ? imageAllows(host, await readNextVersion(host), version)
+    : yes
+  if (ofImage.is !== 'yes') return ofImage
+  if (versionsDir === undefined) return hasVersionsDir(host)
+  if (isPod(host)) return canSwitchImage(host, version)
+  const directory = (await succeeds(host.remote, 'test', '-L', binDir)) ? dirname(binDir) : binDir
+  return hasRoom(host.remote, [{ directory, what: 'a link to etcd', bytes: 1 }])
 }
 
 /** Makes the binDir of a host provide a staged version. */
-export async function switchPrograms(
-  context: ActionContext,
-  cluster: Cluster,
-  host: string,
-  version: string,
-): Promise<void> {
-  const { binDir } = layoutOn(cluster, host)
-  const remote = context.host(host)
-  const words = [binDir, versionDirectory(cluster, host, version), context.run.key]
-  const argv = ['sh', '-c', switchScript, 'switch', ...words]
-  await remote.job(jobKey(context), { argv }, { signal: context.signal })
-  const after = await readEtcdProgram(remote, binDir)
+export async function switchPrograms(host: EtcdHost, version: string): Promise<void> {
+  const { binDir } = host.layout
+  await runScript(host, switchScript, [
+    'switch',
+    binDir,
+    versionDirectory(host, version),
+    host.context.run.key,
+  ])
+  const after = await readEtcdProgram(host.remote, binDir)
   if (after?.version !== version)
     throw new ActionError(
-      `${binDir} on ${host} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
+      `${binDir} on ${host.name} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
     )
 }
 
@@ -117,20 +100,16 @@ export const binaryRestore = defineAction({
   doc: "Restores a host's binDir as it was before this run switched it. Does nothing if this run did not switch it. The runbook must check first that the cluster version is still the old one.",
   effect: 'change',
   subject: ['host', 'cluster'],
-  input: z.strictObject(input),
+  input: onHostInput,
   output: z.strictObject({
     version: z.string().describe('The version in binDir; "" if there is none that runs'),
   }),
   example: { cluster: 'demo', host: 'host-1' },
-  run: async ({ cluster: name, host }, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, name), host)
-    const { binDir } = layout
-    const remote = context.host(host)
-    if (podManifestOf(layout.service) !== undefined)
-      return { version: await restoreImage(context, { host, layout }) }
-    const argv = ['sh', '-c', restoreScript, 'restore', binDir, context.run.key]
-    await remote.job(jobKey(context), { argv }, { signal: context.signal })
-    return { version: (await readEtcdProgram(remote, binDir))?.version ?? '' }
+  run: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    if (isPod(host)) return { version: await restoreImage(host) }
+    await runScript(host, restoreScript, ['restore', host.layout.binDir, context.run.key])
+    return { version: (await readEtcdProgram(host.remote, host.layout.binDir))?.version ?? '' }
   },
 })
 

@@ -1,15 +1,15 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { minorOf } from '../client/versions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { checkSettings } from './check.ts'
-import { judgeUpgrade, type UpgradeMember } from './judge-upgrade.ts'
+import { checkMembers } from './check.ts'
+import { judgeUpgrade } from './judge-upgrade.ts'
 import { hasOldLog } from './old-log.ts'
 import { sharingWarnings } from './shared-programs.ts'
 import { readV2Content } from './v2-content.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { leaderHost } from './members-now.ts'
 
 /** A member in the order of a rolling change. */
 export const ordered = z.strictObject({
@@ -62,11 +62,12 @@ export const upgradeCheck = defineAction({
   timeoutMs: 180_000,
   run: async ({ cluster: name, version, again }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, signal: context.signal })
+    const { seen, members } = await checkMembers(context, name, version)
     const checked = await Promise.all(
-      seen.members
-        .filter(({ host }) => host !== '')
-        .map((view) => memberFacts(context, cluster, view, { version, again })),
+      members.map(async (member) => ({
+        ...member,
+        ...(await checkData(etcdHost({ cluster, host: member.host }, context), member, version, again)),
+      })),
     )
     const verdict = judgeUpgrade({
       cluster: name,
@@ -99,8 +100,8 @@ async function usesAuth(
   cluster: string,
   seen: Inspection,
 ): Promise<boolean | 'unknown'> {
-  const host = seen.byName[seen.leader]?.host
-  if (host === undefined || host === '') return 'unknown'
+  const host = leaderHost(seen)
+  if (host === undefined) return 'unknown'
   return context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
 }
 
@@ -117,30 +118,22 @@ export function byTurn(a: MemberView, b: MemberView): number {
   return Number(a.isLeader) - Number(b.isLeader) || (a.name < b.name ? -1 : 1)
 }
 
-interface Checked extends UpgradeMember {
-  readonly staged: boolean
-  readonly oldLog: boolean
-  /** Settings that the new version ignores, one sentence each. */
-  readonly ignored: readonly string[]
-}
-
-async function memberFacts(
-  context: ActionContext,
-  cluster: Cluster,
-  { name, host, version: runs }: MemberView,
-  { version, again }: { readonly version: string; readonly again: boolean },
-): Promise<Checked> {
-  const settings = await checkSettings(context, cluster, host, version)
-  const setting = (name: string) => settings.settings.find(({ flag }) => flag === name)?.value
-  const skipsCheck = setting('v2-deprecation') === 'write-only-skip-check'
-  const asked = { name, host, skipsCheck, walDir: setting('wal-dir') }
+/** Looks for data with which the next minor version does not start. */
+async function checkData(
+  host: EtcdHost,
+  { name, version: runs, settings }: Awaited<ReturnType<typeof checkMembers>>['members'][number],
+  version: string,
+  again: boolean,
+) {
+  const setting = (wanted: string) => settings.find(({ flag }) => flag === wanted)?.value
+  const [walDir, skipsCheck] = [setting('wal-dir'), setting('v2-deprecation') === 'write-only-skip-check']
   const hop = runs === '' ? '' : `${minorOf(runs)} to ${minorOf(version)}`
   // Without `enable-v2`, etcd 3.5 serves no v2 API (`serveClients` in server/embed/etcd.go).
   const v2IsOff =
-    settings.settings.length > 0 &&
-    settings.settings.every(({ flag, value }) => flag !== 'enable-v2' || value === 'false')
-  const v2 = hop === '5 to 6' && !(again && v2IsOff) ? await readV2Content(context, cluster, asked) : ''
-  const oldLog = hop === '6 to 7' && (await hasOldLog(context, cluster, asked))
-  const { problems: refused, warnings: ignored, staged } = settings
-  return { name, host, version: runs, refused, v2, oldLog, staged, ignored }
+    settings.length > 0 && settings.every(({ flag, value }) => flag !== 'enable-v2' || value === 'false')
+  return {
+    v2:
+      hop === '5 to 6' && !(again && v2IsOff) ? await readV2Content(host, { name, skipsCheck }, walDir) : '',
+    oldLog: hop === '6 to 7' && (await hasOldLog(host, walDir)),
+  }
 }

@@ -1,6 +1,5 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { layoutOn } from '../client/look-up.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 /**
  * Checks whether a member of 3.5 has keys in its v2 store, with which 3.6 does not start. Returns a sentence, or "" if it
@@ -9,28 +8,21 @@ import { layoutOn } from '../client/look-up.ts'
  * such keys in its snapshot unless `--v2-deprecation=write-only-skip-check` is set.
  */
 export async function readV2Content(
-  context: ActionContext,
-  cluster: Cluster,
-  { name, host, skipsCheck, walDir }: NamedMember,
+  { name: host, remote, layout: { binDir, dataDir } }: EtcdHost,
+  member: Pick<V2Answer, 'name' | 'skipsCheck'>,
+  walDir: string | undefined,
 ): Promise<string> {
-  const { binDir, dataDir } = layoutOn(cluster, host)
-  const argv = [
-    'sh',
-    '-c',
-    checkScript,
-    'sh',
-    `${binDir}/etcdutl`,
-    dataDir,
-    ...(walDir === undefined ? [] : ['--wal-dir', walDir]),
-  ]
-  const { code, stdout, stderr } = await context
-    .host(host)
-    .exec({ reads: true, argv, privileged: true, timeoutMs: 120_000 })
-  const said = lastLine(`${stderr.trim()}\n${stdout.trim()}`.trim())
-  return v2Obstacle({ name, host, skipsCheck, binDir, code, said })
+  const words = [`${binDir}/etcdutl`, dataDir, ...(walDir === undefined ? [] : ['--wal-dir', walDir])]
+  const { code, stdout, stderr } = await askScript(remote, checkScript, words, { timeoutMs: 120_000 })
+  const said = `${stderr.trim()}\n${stdout.trim()}`.trim().split('\n').at(-1)?.trim() ?? ''
+  return v2Obstacle({ ...member, host, binDir, code, said })
 }
 
-interface V2Answer extends Pick<NamedMember, 'name' | 'host' | 'skipsCheck'> {
+interface V2Answer {
+  readonly name: string
+  readonly host: string
+  /** True if the member is set to ignore such keys: `--v2-deprecation=write-only-skip-check`. */
+  readonly skipsCheck: boolean
   readonly binDir: string
   readonly code: number
   /** The last line that etcdutl printed. */
@@ -50,19 +42,6 @@ export function v2Obstacle({ name, host, skipsCheck, binDir, code, said }: V2Ans
       : `${name} has keys of the v2 store, and etcd 3.6 does not start with them (${said}). Move them to v3; or, if they may be lost, set --v2-deprecation=write-only-skip-check on every member with etcd-reconfigure.`
   }
   return `${name} could not be checked for keys of the v2 store (${said || `exit code ${code}`}): install etcdutl 3.5.32 or later in ${binDir} on ${host}.`
-}
-
-interface NamedMember {
-  readonly name: string
-  readonly host: string
-  /** True if it is set to ignore such keys: `--v2-deprecation=write-only-skip-check`. */
-  readonly skipsCheck: boolean
-  /** Directory of its log, if that is not in the data directory. */
-  readonly walDir: string | undefined
-}
-
-function lastLine(text: string): string {
-  return text.split('\n').at(-1)?.trim() ?? ''
 }
 
 /** Arguments: etcdutl, data directory, flags. Checks a second time after an error, because a snapshot may just be written. */

@@ -31,7 +31,7 @@ export function certificateProblems(certified: Certified): readonly string[] {
   if (!certificate)
     return [`${where} contains no valid certificate in PEM format: put the member's certificate there.`]
   return [
-    ...(names(certificate, address)
+    ...(namesAddress(certificate, address)
       ? []
       : [
           `${where} does not name ${address} (it names ${namesOf(certificate).join(', ') || 'nothing'}): issue one that does.`,
@@ -40,7 +40,7 @@ export function certificateProblems(certified: Certified): readonly string[] {
     ...missingUses(certificate).map(
       (use) => `${where} is not valid for ${use} use: issue one for server and client.`,
     ),
-    ...expired(certificate, certified),
+    ...whyNotValidNow(certificate, certified),
   ]
 }
 
@@ -79,12 +79,12 @@ export const namesOf = ({ subjectAltName = '' }: X509Certificate): readonly stri
     .filter(Boolean)
     .map((name) => name.replace(/^IP Address:(.*)/, (_, address: string) => `IP:${bareAddress(address)}`))
 
-function names(certificate: X509Certificate, address: string): boolean {
+export function namesAddress(certificate: X509Certificate, address: string): boolean {
   return (isIP(address) === 0 ? certificate.checkHost(address) : certificate.checkIP(address)) !== undefined
 }
 
 /** Returns the uses that a certificate does not allow. Without a list of uses it allows all. */
-function missingUses({ keyUsage }: X509Certificate): readonly string[] {
+export function missingUses({ keyUsage }: X509Certificate): readonly string[] {
   const uses: readonly string[] | undefined = keyUsage
   if (uses === undefined) return []
   return [...(uses.includes(serverUse) ? [] : ['server']), ...(uses.includes(clientUse) ? [] : ['client'])]
@@ -99,9 +99,9 @@ function untrusted({ where, pem, authority }: Certified): readonly string[] {
     : [`${where} was not signed by ${authority.where}, which the other members trust: issue it there.`]
 }
 
-function expired(
+export function whyNotValidNow(
   { validFrom, validTo }: X509Certificate,
-  { where, nowMs, spareMs = 0 }: Certified,
+  { where, nowMs, spareMs = 0 }: Pick<Certified, 'where' | 'nowMs' | 'spareMs'>,
 ): readonly string[] {
   if (Date.parse(validTo) < nowMs) return [`${where} expired on ${day(validTo)}: renew it.`]
   if (Date.parse(validTo) < nowMs + spareMs) return [`${where} expires on ${day(validTo)}: renew it.`]

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { flagsIn } from './running-etcd.ts'
+import { flagsIn } from './flags.ts'
 
 test.each<[string, string, readonly (readonly [string, string])[]]>([
   ['with an equals sign', '--name=a', [['name', 'a']]],
@@ -33,8 +33,11 @@ test.each<[string, string, readonly (readonly [string, string])[]]>([
     '--initial-cluster a=http://h:1,b=http://h:2',
     [['initial-cluster', 'a=http://h:1,b=http://h:2']],
   ],
+  ['a switch before another word', '--force-new-cluster false', [['force-new-cluster', 'true']]],
+  ['a negative value', '--max-wals -1', [['max-wals', '-1']]],
   ['an empty value', '--name=', [['name', '']]],
   ['nothing', '', []],
 ])('%s', (_what, line, expected) => {
-  expect(flagsIn(line.split(' ').filter(Boolean))).toEqual(expected.map(([flag, value]) => ({ flag, value })))
+  const words = line.split(' ').map((text) => ({ text }))
+  expect(flagsIn(words).map(({ flag, value }) => [flag, value])).toEqual(expected)
 })

@@ -1,0 +1,33 @@
+import { type RemoteCommand, type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { ActionError } from '../../common/failure.ts'
+
+// Commands that only read. They run as root.
+
+type Options = Pick<RemoteCommand, 'prints' | 'stdin' | 'timeoutMs'>
+
+/** Runs a script, and returns its exit code and output. */
+export function askScript(
+  host: RemoteHost,
+  script: string,
+  words: readonly string[] = [],
+  options: Options = {},
+) {
+  return host.exec({ reads: true, privileged: true, argv: ['sh', '-c', script, 'sh', ...words], ...options })
+}
+
+/** Returns the output of a script. Throws `ActionError` if it fails. `what` begins that message. */
+export async function readOutput(
+  host: RemoteHost,
+  what: string,
+  script: string,
+  words: readonly string[],
+  options?: Options,
+): Promise<string> {
+  const exited = await askScript(host, script, words, options)
+  if (exited.code === 0) return exited.stdout
+  throw new ActionError(`${what} on ${host.name} could not be read: ${whyFailed(exited)}.`)
+}
+
+/** Returns true if a command such as `test -e PATH` succeeds. */
+export const succeeds = async (host: RemoteHost, ...argv: readonly string[]): Promise<boolean> =>
+  (await host.exec({ reads: true, privileged: true, argv })).code === 0
