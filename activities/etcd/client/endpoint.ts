@@ -122,7 +122,7 @@ async function refusesLogin(logIn: () => Promise<unknown>): Promise<boolean> {
     await logIn()
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error
-    if (error.words.includes('authentication is not enabled')) return false
+    if (error.code === 'authNotEnabled') return false
     if (error.code !== 'wrongPassword') throw error
   }
   return true

@@ -1,4 +1,5 @@
 import { ActionError } from '../../common/failure.ts'
+import { etcdMessages } from './etcd-messages.ts'
 
 /** The cause of a failed call to a member. */
 export type EtcdErrorCode = keyof typeof sentences
@@ -79,7 +80,7 @@ export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer 
  * FAILED_PRECONDITION covers four causes, and "unhealthy cluster" has the code UNAVAILABLE.
  */
 export function etcdErrorCode(words: string, grpcCode?: number): EtcdErrorCode {
-  const known = phrases.find(([phrase]) => words.includes(phrase))
+  const known = etcdMessages.find(([phrase]) => words.includes(phrase))
   return known?.[1] ?? (grpcCode === undefined ? undefined : byGrpcCode[grpcCode]) ?? 'unrecognised'
 }
 
@@ -97,71 +98,6 @@ export function connectionWords(details: string): string {
 export function explainEtcd(words: string): string {
   return sentences[etcdErrorCode(words)]
 }
-
-/** Source: messages of `api/v3rpc/rpctypes` and of the server's and raft's logs, etcd 3.4 to 3.7. */
-const phrases: readonly (readonly [string, EtcdErrorCode])[] = [
-  ['permanently removed from the cluster', 'permanentlyRemoved'],
-  ['data-dir used by this member must be removed', 'permanentlyRemoved'],
-  ['not enough started members', 'notEnoughStartedMembers'],
-  ['unhealthy cluster', 'unhealthyCluster'],
-  ['member not found', 'memberNotFound'],
-  ['member ID already exist', 'memberExists'],
-  ['Peer URLs already exists', 'peerUrlExists'],
-  ['can only promote a learner member which is in sync', 'learnerNotInSync'],
-  ['can only promote a learner', 'notALearner'],
-  ['too many learner members', 'tooManyLearners'],
-  ['rpc not supported for learner', 'askedALearner'],
-  ['bad leader transferee', 'badTransferee'],
-  ['not leader', 'notLeader'],
-  ['leader changed', 'leaderChanged'],
-  ['no leader', 'noLeader'],
-  ['request timed out', 'timedOut'],
-  ['server stopped', 'stopped'],
-  ['database space exceeded', 'noSpace'],
-  ['corrupt cluster', 'corrupt'],
-  ['required revision has been compacted', 'compacted'],
-  ['required revision is a future revision', 'futureRevision'],
-  ['too many requests', 'tooManyRequests'],
-  ['permission denied', 'permissionDenied'],
-  ['user name is empty', 'notAuthenticated'],
-  ['invalid auth token', 'tokenInvalid'],
-  ['revision of auth store is old', 'tokenInvalid'],
-  ['authentication failed', 'wrongPassword'],
-  ['cluster ID mismatch', 'clusterIdMismatch'],
-  ['member count is unequal', 'unmatchedMembership'],
-  ['unmatched member while checking PeerURLs', 'unmatchedMembership'],
-  ['is out of range [lastIndex', 'staleData'],
-  ['failed to update; member unknown', 'mixedData'],
-  ['removed all voters', 'noVoterLeft'],
-  ['to mismatch member', 'foreignData'],
-  ['certificate has expired', 'certificateExpired'],
-  ['certificate is not yet valid', 'certificateExpired'],
-  ['alert certificate expired', 'certificateRefused'],
-  ['alert certificate required', 'certificateWanted'],
-  ["client didn't provide a certificate", 'certificateWanted'],
-  ['alert bad certificate', 'certificateRefused'],
-  ['alert unsupported certificate', 'certificateRefused'],
-  ['alert unknown ca', 'certificateRefused'],
-  ['tls: bad certificate', 'certificateRefused'],
-  ['unable to verify the first certificate', 'unknownAuthority'],
-  ['unable to get local issuer certificate', 'unknownAuthority'],
-  ['unable to get issuer certificate', 'unknownAuthority'],
-  ['self-signed certificate', 'unknownAuthority'],
-  ['certificate signed by unknown authority', 'unknownAuthority'],
-  ["does not match certificate's altnames", 'nameNotInCertificate'],
-  ['certificate is valid for', 'nameNotInCertificate'],
-  ["doesn't contain any IP SANs", 'nameNotInCertificate'],
-  ['does not match any of DNSNames', 'nameNotInCertificate'],
-  ['certificate specifies an incompatible key usage', 'certificateUnusable'],
-  ['unsuitable certificate purpose', 'certificateUnusable'],
-  ['private key does not match public key', 'certificateUnusable'],
-  ['first record does not look like a TLS handshake', 'notTls'],
-  ['disconnected before secure TLS connection', 'notTls'],
-  ['TLS: wrong version number', 'notTls'],
-  ['HTTP request to an HTTPS server', 'notTls'],
-  ['Failed to connect', 'notTls'],
-  ['TLS: ', 'tlsBroken'],
-]
 
 /** Numbers of gRPC's status codes: CANCELLED, DEADLINE_EXCEEDED, PERMISSION_DENIED, UNAVAILABLE, UNAUTHENTICATED. */
 const byGrpcCode: Readonly<Record<number, EtcdErrorCode>> = {
@@ -211,6 +147,8 @@ const sentences = {
     'A CORRUPT alarm is raised. Do not trust the data of the member that it names; replace that member.',
   compacted: 'That revision was compacted. Use a newer one.',
   futureRevision: 'The member has not reached that revision yet.',
+  leaseNotFound: 'The lease has expired or was revoked.',
+  authNotEnabled: 'The cluster does not use authentication.',
   tooManyRequests: 'The member is overloaded. It applies entries more slowly than its log grows.',
   permissionDenied:
     'The user needs the root role for this. If the cluster has no `auth` in the inventory, the user is the one that the client certificate names.',

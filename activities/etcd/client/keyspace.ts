@@ -155,7 +155,7 @@ export function keyspaceOver(channel: Channel, change: SendChange, signal: Abort
     },
     async renewLease(ID, TTL) {
       await change('LeaseRevoke', { ID }, { ID }).catch((error: unknown) => {
-        if (!(error instanceof EtcdError) || !error.words.includes('lease not found')) throw error
+        if (!(error instanceof EtcdError) || error.code !== 'leaseNotFound') throw error
       })
       await change('LeaseGrant', { ID, TTL }, { ID, TTL })
     },

@@ -1,4 +1,5 @@
 import { oneLine } from '../../../dsl/util/text.ts'
+import { messagePattern } from '../client/etcd-messages.ts'
 import { causeIn, type ExitCause, exitCauses, type Remedy } from './known-exits.ts'
 
 /** How the latest start of etcd on a host ended. */
@@ -65,10 +66,14 @@ const logged = /^\{"level":|^\d{4}-\d\d-\d\d[T ]/
 const stop =
   /received signal; shutting down|received \w+ signal, shutting down|^Stopping .*\.\.\.$|^quorate: .*ExitCode=143/
 
+const removal = messagePattern('permanentlyRemoved')
+const otherCluster = messagePattern('clusterIdMismatch')
+
 const failures = [
   /^\{"level":"(?:fatal|panic)"|^\S+\t(?:fatal|panic)\t|^[\d-]+ [\d:.]+ C \| |^(?:panic|fatal error): /,
   // etcd logs these as warnings, and exits.
-  /failed to verify flags|error verifying flags|"msg":"failed to start"|permanently removed from the cluster/,
+  /failed to verify flags|error verifying flags|"msg":"failed to start"/,
+  removal,
   badFlag,
   /: (?:Main process exited, code=(?:killed|dumped|exited, status=[1-9])|Failed (?:to (?:locate|execute|load environment)|at step) )/,
   /killed by the OOM killer|^quorate: .*(?:OOMKilled=true|ExitCode=[1-9])|^exec .*: exec format error|etcd: (?:command )?not found/,
@@ -99,7 +104,7 @@ function startsIn(log: string): readonly (readonly string[])[] {
     hasBanner ||= banner.test(line)
     hasEnded ||= stop.test(line) || isFailure(line)
     // etcd goes on logging while a panic unwinds, and after it has learnt of its removal.
-    hasExited ||= isFailure(line) && !/"level":"panic"|permanently removed/.test(line)
+    hasExited ||= isFailure(line) && !line.includes('"level":"panic"') && !removal.test(line)
   }
   return starts
 }
@@ -133,7 +138,7 @@ function troubleIn(lines: readonly string[]): Found | undefined {
   const last = lines.at(-1) ?? ''
   if (/db file is flocked by another process|holds the file lock/.test(last))
     return { cause: 'dataLocked', line: last }
-  const mismatch = lines.slice(-20).findLast((line) => line.includes('cluster ID mismatch'))
+  const mismatch = lines.slice(-20).findLast((line) => otherCluster.test(line))
   return mismatch === undefined ? undefined : { cause: 'otherCluster', line: mismatch }
 }
 

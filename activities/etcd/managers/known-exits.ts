@@ -1,3 +1,5 @@
+import { messagePattern } from '../client/etcd-messages.ts'
+
 /**
  * What brings a member back. `start`: another start can help. `room`: free space. `repair`: the host or the settings are
  * wrong, and the data is not implicated. `replace`: etcd never starts from this data again.
@@ -11,6 +13,8 @@ interface Cause {
   /** A sentence. */
   readonly text: string
 }
+
+const either = (one: RegExp, other: RegExp): RegExp => new RegExp(`${one.source}|${other.source}`)
 
 /**
  * Why etcd ends. The first match counts, so errors of the system come before the operations that they fail: "failed to
@@ -70,12 +74,12 @@ export const exitCauses = {
     text: 'etcd ended because its host did not have an address that it listens on, as when it starts before the network.',
   },
   removed: {
-    says: /permanently removed from the cluster|data-dir used by this member must be removed/,
+    says: messagePattern('permanentlyRemoved'),
     remedy: 'replace',
     text: 'etcd ended because its data belongs to a member that was removed from the cluster.',
   },
   staleData: {
-    says: /is out of range \[lastIndex/,
+    says: messagePattern('staleData'),
     remedy: 'replace',
     text: 'etcd ended because its data lacks entries that the member had acknowledged.',
   },
@@ -85,7 +89,7 @@ export const exitCauses = {
     text: 'etcd ended because it found no data, although the member has run before.',
   },
   unmatchedMembership: {
-    says: /member count is unequal|unmatched member while checking PeerURLs|error validating peerURLs/,
+    says: either(messagePattern('unmatchedMembership'), /error validating peerURLs/),
     remedy: 'replace',
     text: 'etcd ended because it found no data, and its initial cluster differs from the membership.',
   },
@@ -110,7 +114,10 @@ export const exitCauses = {
     text: 'etcd ended because its write-ahead log or a snapshot file is damaged.',
   },
   damagedDatabase: {
-    says: /invalid database|checksum error|file size too small|freepages: |invalid (?:freelist )?page|page \d+ already freed|assertion failed: Page|found data inconsistency with peers|failed to update; member unknown|removed all voters/,
+    says: either(
+      /invalid database|checksum error|file size too small|freepages: |invalid (?:freelist )?page|page \d+ already freed|assertion failed: Page|found data inconsistency with peers/,
+      messagePattern('mixedData', 'noVoterLeft'),
+    ),
     remedy: 'replace',
     text: 'etcd ended because its database is damaged.',
   },

@@ -158,7 +158,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
         { ...replaying, leastSeconds, onProgress },
         async () => (await count()).keys,
       ).catch((error: unknown) => {
-        if (!(error instanceof EtcdError) || !error.words.includes('lease not found')) throw error
+        if (!(error instanceof EtcdError) || error.code !== 'leaseNotFound') throw error
       })
       const ready = await count()
       if (replayed?.keys !== ready.keys) return undefined
