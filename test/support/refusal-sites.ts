@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseSync } from '@swc/core'
 import { shellScript } from '../../activities/common/shell-script.ts'
@@ -82,11 +82,20 @@ const refusalsInScript = (text: string) =>
     }),
   )
 
+/** Returns the script that a path names. A template stands for all scripts below its fixed beginning. */
+function scriptsNamedBy({ value, quasis }: Node): readonly `${string}.sh`[] {
+  if (value !== undefined) return [value]
+  const below: string = quasis[0].raw
+  return readdirSync(resolve(__dirname, '../../activities', below), { recursive: true, encoding: 'utf8' })
+    .map((path) => `${below}${path}`)
+    .filter((path): path is `${string}.sh` => path.endsWith('.sh'))
+}
+
 function refusalsIn(node: Node): readonly Pick<RefusalSite, 'guard' | 'precondition'>[] {
   if (node['type'] === 'TemplateElement' || node['type'] === 'StringLiteral')
     return refusalsInScript(String(node['raw']))
   if (node['type'] === 'CallExpression' && node['callee'].value === 'shellScript')
-    return refusalsInScript(shellScript(node['arguments'][0].expression.value))
+    return scriptsNamedBy(node['arguments'][0].expression).map(shellScript).flatMap(refusalsInScript)
   if (node['type'] !== 'NewExpression' || !['RefusedError', 'InputError'].includes(node['callee'].value))
     return []
   const options: readonly Node[] = node['arguments']?.[1]?.expression.properties ?? []

@@ -1,6 +1,5 @@
 import type { DockerService } from '../../../dsl/inventory/inventory.ts'
-import { shellScript } from '../../common/shell-script.ts'
-import { logWords, sh } from './commands.ts'
+import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**
@@ -15,35 +14,18 @@ import type { ServiceManager } from './service-manager.ts'
  *   Source: docker/compose, pkg/compose/convergence.go, `recreateContainer`.
  */
 export function docker({ container }: DockerService): ServiceManager {
-  const run = (script: string, ...words: readonly string[]) => sh(script, 'docker', container, ...words)
+  const { run, control } = scripts(container)
   return {
-    start: run(scripts.start),
-    stop: run(scripts.stop),
-    status: run(scripts.status),
-    enable: run(scripts.enable),
-    disable: run(scripts.disable),
-    fenced: run(scripts.fenced),
+    ...control,
     statusText: `docker inspect ${container}`,
-    log: (limits) => run(scripts.log, ...logWords(limits)),
-    owner: (dataDir) => run(scripts.owner, dataDir),
-    mounts: run(scripts.mounts),
-    startSources: run(scripts.sources),
-    version: run(scripts.version),
+    log: (limits) => run('log', ...logWords(limits)),
+    owner: (dataDir) => run('owner', dataDir),
+    mounts: run('mounts'),
+    startSources: run('sources'),
+    version: run('version'),
     programsInImage: true,
     hasFixedImage: true,
   }
 }
 
-const scripts = {
-  start: shellScript('etcd/managers/docker/start.sh'),
-  stop: shellScript('etcd/managers/docker/stop.sh'),
-  status: shellScript('etcd/managers/docker/status.sh'),
-  enable: shellScript('etcd/managers/docker/enable.sh'),
-  disable: shellScript('etcd/managers/docker/disable.sh'),
-  fenced: shellScript('etcd/managers/docker/fenced.sh'),
-  log: shellScript('etcd/managers/docker/log.sh'),
-  owner: shellScript('etcd/managers/docker/owner.sh'),
-  mounts: shellScript('etcd/managers/docker/mounts.sh'),
-  sources: shellScript('etcd/managers/docker/sources.sh'),
-  version: shellScript('etcd/managers/docker/version.sh'),
-}
+const scripts = managerScripts('docker', 'log', 'owner', 'mounts', 'sources', 'version')

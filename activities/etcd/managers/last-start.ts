@@ -14,7 +14,7 @@ export async function readLastStart(host: RemoteHost, service: Service): Promise
 
 /** Does the same for a file to which etcd writes its log itself. */
 export async function readLastStartIn(host: RemoteHost, file: string): Promise<LastStart> {
-  const log = await printLog(host, logInFile(file))
+  const log = await printLog(host, logInFile(file).log)
   return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
 }
 
@@ -22,11 +22,11 @@ type LogText = { readonly value: string } | { readonly why: string }
 
 type LogSource = (limits: LogLimits) => ServiceCommand
 
-/** Returns the end of etcd's log. With `minutes` it leaves out what is older, as far as the manager tells. */
-export async function readLog(host: RemoteHost, service: Service, minutes?: number): Promise<LogText> {
+/** Returns the end of etcd's log. `since` is a number of minutes, or the output of `logMark`. */
+export async function readLog(host: RemoteHost, service: Service, since?: number | string): Promise<LogText> {
   const source = serviceManager(service).log
   if (!source) return { why: 'The inventory does not name its log (etcd.service.log).' }
-  return printLog(host, source, minutes)
+  return printLog(host, source, typeof since === 'number' ? { minutes: since } : { mark: since ?? '' })
 }
 
 /**
@@ -35,17 +35,17 @@ export async function readLog(host: RemoteHost, service: Service, minutes?: numb
  */
 export async function readLeaderLoss(host: RemoteHost, service: Service): Promise<string> {
   const source = serviceManager(service).log
-  const log = source && (await printLog(host, source, undefined, lastLeaderChange))
+  const log = source && (await printLog(host, source, {}, lastLeaderChange))
   return log && 'value' in log && log.value.includes(' lost leader') ? timeIn(log.value) : ''
 }
 
 async function printLog(
   host: RemoteHost,
   source: LogSource,
-  minutes?: number,
+  since: Omit<LogLimits, 'lines'> = {},
   { lines, filter } = logEnd,
 ): Promise<LogText> {
-  const argv = sh(filter, 'log', ...source({ lines, minutes }))
+  const argv = sh(filter, 'log', ...source({ lines, ...since }))
   // etcd logs the keys of slow requests.
   const read = await attempt(() => host.exec({ reads: true, argv, privileged: true, prints: 'data' }))
   if ('why' in read) return { why: `Its log could not be read: ${read.why}` }

@@ -1,18 +1,6 @@
-import type { Service } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import { etcdErrorCode, explainEtcd } from '../client/errors.ts'
-import { ActionError } from '../../common/failure.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { hasFailed, judgeLog, latestLines, messageIn } from './exit-cause.ts'
-import { readLog } from './last-start.ts'
-
-/** Adds the reason from the end of etcd's log to the error of a failed start, with an explanation. */
-export async function withRecentLog(error: unknown, host: RemoteHost, service: Service): Promise<unknown> {
-  if (!(error instanceof ActionError)) return error
-  const log = await readLog(host, service, 3)
-  const why = ('value' in log && explainLog(log.value)) || wayOut(error.message)
-  return why === '' ? error : new ActionError(`${error.message} ${why}`, { cause: error })
-}
 
 /** Quotes and explains what went wrong in the latest start. Returns "" if nothing did. */
 export function explainLog(log: string): string {
@@ -27,5 +15,5 @@ export function explainLog(log: string): string {
 }
 
 /** In a start, "permission denied" is about a file, and not about etcd's access control. */
-const wayOut = (words: string): string =>
+export const wayOut = (words: string): string =>
   etcdErrorCode(words) === 'permissionDenied' ? '' : explainEtcd(words)

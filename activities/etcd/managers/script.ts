@@ -13,7 +13,7 @@ export function script({ start, stop, status, enable, disable, log }: ScriptServ
     enable,
     disable,
     statusText: status.join(' '),
-    ...(log !== undefined && { log: logInFile(log) }),
+    ...(log !== undefined && logInFile(log)),
     owner: ownerOfData,
     startSources: sh(scripts.sources, 'sources', program),
     startArguments: words.join(' '),

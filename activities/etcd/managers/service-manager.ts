@@ -9,7 +9,7 @@ export type ServiceCommand = readonly string[]
 export interface ServiceManager extends ServiceControl, ServiceSources, ServiceTraits {}
 
 /** The commands that control etcd's service. */
-interface ServiceControl {
+export interface ServiceControl {
   /** Starts etcd. Succeeds after etcd ran for one second. Else prints the reason on stderr. */
   readonly start: ServiceCommand
   /** Stops etcd and waits until the service manager reports it as stopped. */
@@ -32,6 +32,8 @@ interface ServiceControl {
 interface ServiceSources {
   /** Prints the end of etcd's log. Missing if the place of the log is unknown. */
   readonly log?: (limits: LogLimits) => ServiceCommand
+  /** Prints a mark for the present end of the log. Default: the host's time, in seconds since 1970. */
+  readonly logMark?: ServiceCommand
   /** Prints the USER:GROUP that etcd runs as, or nothing. */
   readonly owner: (dataDir: string) => ServiceCommand
   /** Prints `HOST-PATH<tab>ETCD-PATH` for each mount. Present if only the service manager knows the paths that etcd sees. */
@@ -63,7 +65,9 @@ interface ServiceTraits {
 export interface LogLimits {
   readonly lines: number
   /** Older lines are left out, as far as the log has times. */
-  readonly minutes?: number | undefined
+  readonly minutes?: number
+  /** The output of `logMark`. Everything that was logged before is left out. */
+  readonly mark?: string
 }
 
 export interface SettingsSource {

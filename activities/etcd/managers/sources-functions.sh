@@ -1,11 +1,12 @@
 #!/bin/sh
-# Functions for the `sources.sh` of a service manager. They read `data`, `config` and `program`, and may change
-# `program`. The output consists of parts, which service/start-sources.ts parses.
+# The beginning of every `sources.sh`: takes the arguments, reports the fence, and defines functions. The output consists
+# of parts, which service/start-sources.ts parses.
+# Arguments: SERVICE, which stays in `$1`; DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", the command that succeeds if etcd
+# is fenced.
 #
 #   part KIND WHERE         begins a part; the text of the part follows
 #   is_script FILE          the file begins with `#!`
 #   report_start PROGRAM    reports a program of the start that cannot run, and the text of a script
-#   report_fence COMMAND…   reports the fence if the command succeeds
 #   report_process          reports the running etcd and sets `process`; succeeds if its program is on the host
 #   report_other_version    reports the version of the process if it does not run `program`
 #   report_program          reports the version of `program`
@@ -15,21 +16,22 @@
 
 . ../config/etcd-process.sh
 part() { printf '\n\036%s %s\n' "$1" "$2"; }
+data=$2 config=$3 program=$4
+! (shift 4; "$@") >/dev/null 2>&1 || part fenced ''
 is_script() { [ "$(dd if="$1" bs=2 count=1 2>/dev/null | tr -d '\000')" = '#!' ]; }
 report_start() {
   case $1 in /*) ;; *) return 0 ;; esac
   [ -x "$1" ] || part unrunnable "$1"
   if is_script "$1"; then part script "$1"; head -c 65536 "$1"; fi
 }
-report_fence() { ! "$@" >/dev/null 2>&1 || part fenced ''; }
 report_process() {
-  find_etcd "${data?}" || return 1
+  find_etcd "$data" || return 1
   part process ''; print_settings
   part user "$(awk '$1 == "Uid:" { u = $3 } $1 == "Gid:" { g = $3 }
     $1 == "Groups:" { for (i = 2; i <= NF; i++) all = all "," $i }
     END { print "--reuid=" u, "--regid=" g, "--groups=" g all }' "$process/status")"
   # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt.
-  [ ! "${config?}" -nt "$process" ] || part older ''
+  [ ! "$config" -nt "$process" ] || part older ''
   # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
   [ -n "$program" ] && [ "$process/root" -ef / ] && return 0
   part container ''; program=

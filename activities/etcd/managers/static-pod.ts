@@ -1,11 +1,10 @@
 import type { EtcdLayout, Service, StaticPodService } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
-import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
-import { logWords, sh } from './commands.ts'
+import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**
@@ -18,19 +17,14 @@ import type { ServiceManager } from './service-manager.ts'
  * program that lists them.
  */
 export function staticPod({ manifest }: StaticPodService): ServiceManager {
-  const run = (script: string, ...words: readonly string[]) => sh(script, 'static-pod', manifest, ...words)
+  const { run, control } = scripts(manifest)
   return {
-    start: run(scripts.start),
-    stop: run(scripts.stop),
-    status: run(scripts.status),
-    enable: run(scripts.enable),
-    disable: run(scripts.disable),
-    fenced: run(scripts.fenced),
+    ...control,
     statusText: `the look at ${manifest}`,
     checkReady: (host) => podCanStart(host, manifest),
-    log: (limits) => run(scripts.log, ...logWords(limits)),
-    owner: () => run(scripts.owner),
-    startSources: sh(scripts.sources, 'static-pod'),
+    log: (limits) => run('log', ...logWords(limits)),
+    owner: () => run('owner'),
+    startSources: run('sources'),
     programsInImage: true,
     needsProgramsBrought: true,
     isSetUpByKubeadm: true,
@@ -41,23 +35,12 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
 export const podManifestOf = (service: Service | undefined): string | undefined =>
   service?.manager === 'static-pod' ? service.manifest : undefined
 
-const scripts = {
-  start: shellScript('etcd/managers/static-pod/start.sh'),
-  stop: shellScript('etcd/managers/static-pod/stop.sh'),
-  status: shellScript('etcd/managers/static-pod/status.sh'),
-  enable: shellScript('etcd/managers/static-pod/enable.sh'),
-  disable: shellScript('etcd/managers/static-pod/disable.sh'),
-  fenced: shellScript('etcd/managers/static-pod/fenced.sh'),
-  obstacles: shellScript('etcd/managers/static-pod/obstacles.sh'),
-  log: shellScript('etcd/managers/static-pod/log.sh'),
-  owner: shellScript('etcd/managers/static-pod/owner.sh'),
-  sources: shellScript('etcd/managers/static-pod/sources.sh'),
-}
+const scripts = managerScripts('static-pod', 'obstacles', 'log', 'owner', 'sources')
 
 /** Answers whether the pod on a host can be stopped and started, also after its fence is lifted. */
 export async function podCanStart(host: RemoteHost, manifest: string): Promise<Answer> {
   const asked = await attempt(() =>
-    host.exec({ reads: true, argv: sh(scripts.obstacles, 'static-pod', manifest), privileged: true }),
+    host.exec({ reads: true, argv: scripts(manifest).run('obstacles'), privileged: true }),
   )
   if ('why' in asked) return unknown(asked.why)
   if (asked.value.code !== 0)

@@ -1,6 +1,5 @@
 import type { Service, SystemdService } from '../../../dsl/inventory/inventory.ts'
-import { shellScript } from '../../common/shell-script.ts'
-import { logWords, sh } from './commands.ts'
+import { logWords, managerScripts, sh } from './commands.ts'
 import type { ServiceManager, SettingsSource } from './service-manager.ts'
 
 /**
@@ -8,23 +7,22 @@ import type { ServiceManager, SettingsSource } from './service-manager.ts'
  * units in /etc, and with a failed condition `systemctl start` would report success.
  */
 export function systemd({ unit, sighup = true }: SystemdService): ServiceManager {
-  const run = (script: string, ...words: readonly string[]) => sh(script, 'systemd', unit, ...words)
-  const unitText: SettingsSource = { format: 'unit', command: run('systemctl cat "$1" 2>/dev/null; exit 0') }
+  const { run, control } = scripts(unit)
+  const unitText: SettingsSource = {
+    format: 'unit',
+    command: sh('systemctl cat "$1" 2>/dev/null; exit 0', 'systemd', unit),
+  }
   return {
-    start: run(scripts.start),
-    stop: run(scripts.stop, sighup ? 'yes' : 'no'),
-    status: run(scripts.status),
-    enable: run(scripts.enable),
-    disable: run(scripts.disable),
-    fenced: run(scripts.fenced),
+    ...control,
+    stop: run('stop', sighup ? 'yes' : 'no'),
     statusText: `systemctl show ${unit}`,
-    log: (limits) => run(scripts.log, ...logWords(limits)),
-    owner: (dataDir) => run(scripts.owner, dataDir),
+    log: (limits) => run('log', ...logWords(limits)),
+    owner: (dataDir) => run('owner', dataDir),
     settings: ({ format, path }) => [
       ...(format === 'unit' ? [] : [unitText]),
-      { format: 'environment', command: run(scripts.variables, path) },
+      { format: 'environment', command: run('variables', path) },
     ],
-    startSources: run(scripts.sources),
+    startSources: run('sources'),
     parsesVariables: true,
   }
 }
@@ -33,15 +31,4 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
 export const systemdUnitOf = (service: Service): string | undefined =>
   service.manager === 'systemd' ? service.unit : undefined
 
-const scripts = {
-  start: shellScript('etcd/managers/systemd/start.sh'),
-  stop: shellScript('etcd/managers/systemd/stop.sh'),
-  status: shellScript('etcd/managers/systemd/status.sh'),
-  enable: shellScript('etcd/managers/systemd/enable.sh'),
-  disable: shellScript('etcd/managers/systemd/disable.sh'),
-  fenced: shellScript('etcd/managers/systemd/fenced.sh'),
-  log: shellScript('etcd/managers/systemd/log.sh'),
-  owner: shellScript('etcd/managers/systemd/owner.sh'),
-  variables: shellScript('etcd/managers/systemd/variables.sh'),
-  sources: shellScript('etcd/managers/systemd/sources.sh'),
-}
+const scripts = managerScripts('systemd', 'log', 'owner', 'variables', 'sources')

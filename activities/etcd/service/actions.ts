@@ -20,7 +20,7 @@ import {
   serviceManagerRight,
   startPreconditions,
 } from './preconditions.ts'
-import { provenField, startEtcd } from './start.ts'
+import { startedMember, startEtcd } from './start.ts'
 import { placeOf, checkServing, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
@@ -155,12 +155,6 @@ async function startAgain(asked: Stop, context: ActionContext, why: string): Pro
   throw new ActionError(`${stopped} It was started again at once. Bring the others back first, then retry.`)
 }
 
-const started = {
-  memberId: z.string().describe('ID of the member that the data belongs to, lower-case hex'),
-  clusterId: z.string().describe('ID of the cluster that the data belongs to, lower-case hex'),
-  proven: provenField,
-}
-
 export const serviceStart = defineAction({
   name: 'service.start',
   title: 'start etcd',
@@ -169,7 +163,7 @@ export const serviceStart = defineAction({
   subject,
   example,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
-  output: z.strictObject({ state: z.string().describe('Always "running"'), ...started }),
+  output: startedMember,
   timeoutMs: 180_000,
   preconditions: startPreconditions,
   predict: ({ host }, model) => memberStarted(model, host),
@@ -196,7 +190,12 @@ export const serviceStartTogether = defineAction({
   }),
   output: z.strictObject({
     started: z
-      .array(z.strictObject({ host: z.string().describe('The host'), ...started }))
+      .array(
+        z.strictObject({
+          host: z.string().describe('The host'),
+          ...startedMember.omit({ state: true }).shape,
+        }),
+      )
       .describe('The started members'),
   }),
   timeoutMs: 180_000,

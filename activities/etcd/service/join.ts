@@ -15,7 +15,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { startPreconditions } from './preconditions.ts'
-import { provenField, startEtcd } from './start.ts'
+import { startedMember, startEtcd } from './start.ts'
 import { placeOf, type Where } from './stopping.ts'
 
 interface Joining extends Where {
@@ -67,12 +67,7 @@ export const serviceJoin = defineAction({
     member: z.string().describe('The name of the new member'),
     host: z.string().describe('The host to start it on'),
   }),
-  output: z.strictObject({
-    state: z.string().describe('Always "running"'),
-    memberId: z.string().describe('ID of the member, lower-case hex'),
-    clusterId: z.string().describe('ID of the cluster, lower-case hex'),
-    proven: provenField,
-  }),
+  output: startedMember,
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 180_000,
   predict: ({ host }, model) => memberStarted(model, host),

@@ -1,4 +1,12 @@
-import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
@@ -18,6 +26,8 @@ import { executeAction } from '../../engine/execute/execute.ts'
 import { checkInventory } from '../check/check.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { exitCauses } from '../managers/known-exits.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
 
 jest.setTimeout(30_000)
@@ -108,6 +118,8 @@ const failure = (kind: string, message: RegExp) => ({
   message: expect.stringMatching(message),
 })
 
+const refusal = (code: string) => ({ nonRetryable: true, details: [{ kind: 'refused', code }] })
+
 describe('looking', () => {
   test('an inventory that is right has no differences', async () => {
     expect(await checkInventory(environment, cluster)).toEqual([])
@@ -169,7 +181,7 @@ describe('looking', () => {
     const file = clusterNamed(inventory(lab.inventory), cluster).etcd[host]?.config.path ?? ''
     const asked = { member: 'etcd-9', host, state: 'new', token: 'fresh' }
     await expect(act('etcd.config.write', asked, 'made')).rejects.toMatchObject(
-      failure('refused', /needs the members of the new cluster .* Set initialCluster/),
+      refusal('initial-cluster-given'),
     )
     const initialCluster = 'etcd-9=http://10.0.0.9:2380'
     const more = { initialCluster, settings: { 'quota-backend-bytes': '4294967296', discovery: '' } }
@@ -194,9 +206,7 @@ describe('looking', () => {
     expect(readFileSync(file, 'utf8')).toMatch(/ETCD_SNAPSHOT_COUNT=5000\n$/)
     expect(readFileSync(file, 'utf8')).not.toContain('QUOTA')
     await act('etcd.config.restore', { host }, 'made')
-    await expect(act('etcd.config.set', set, 'made')).rejects.toMatchObject(
-      failure('refused', /There is no configuration .* on h5/),
-    )
+    await expect(act('etcd.config.set', set, 'made')).rejects.toMatchObject(refusal('config-editable'))
   })
 
   test('a service is told by manager, ports and data', async () => {
@@ -235,31 +245,24 @@ describe('looking', () => {
 describe('refusing', () => {
   test('to stop a second member, whatever the runbook says', async () => {
     await act('service.stop', { host: 'h2' })
-    await expect(act('service.stop', { host: 'h3' })).rejects.toMatchObject(
-      failure(
-        'refused',
-        /etcd-3 on h3 was not taken out of service: the others must all be well, and etcd-2 does not answer/,
-      ),
-    )
+    await expect(act('service.stop', { host: 'h3' })).rejects.toMatchObject(refusal('health'))
     expect(await act('service.stop', { host: 'h2' })).toEqual({ state: 'stopped' })
     await act('service.start', { host: 'h2' })
     await healthy()
   }, 60_000)
 
   test('to set a data directory aside that is in use', async () => {
-    await expect(act('dir.setAside', { host: 'h1' })).rejects.toMatchObject(failure('refused', /is in use/))
+    await expect(act('dir.setAside', { host: 'h1' })).rejects.toMatchObject(refusal('database-closed'))
   })
 
   test('to copy a running member exactly', async () => {
     await expect(act('dir.copy', { from: 'h1', to: 'h4', exact: true })).rejects.toMatchObject(
-      failure('refused', /is in use: a process has its database open/),
+      refusal('copy-source-closed'),
     )
   })
 
   test('to start without data', async () => {
-    await expect(act('service.start', { host: 'h4' })).rejects.toMatchObject(
-      failure('refused', /etcd was not started on h4: there is no data directory/),
-    )
+    await expect(act('service.start', { host: 'h4' })).rejects.toMatchObject(refusal('instance'))
   })
 })
 
@@ -288,9 +291,7 @@ describe('moving', () => {
     await act('dir.activate', { host: to })
     expect(await act('dir.same', { from, to })).toMatchObject({ identical: true, differing: [] })
 
-    await expect(act('service.start', { host: from })).rejects.toMatchObject(
-      failure('refused', /there is no data directory/),
-    )
+    await expect(act('service.start', { host: from })).rejects.toMatchObject(refusal('instance'))
     await expect(act('service.start', { host: to })).rejects.toMatchObject(
       failure('refused', new RegExp(`the cluster expects ${member} at http.*, not at http.* \\(h4\\)`)),
     )
@@ -319,9 +320,7 @@ describe('moving', () => {
     // The guard follows the membership, not the inventory, which learns of the move last.
     const other = moved.members.find((view) => view.name !== member)?.host ?? ''
     await act('service.stop', { host: to })
-    await expect(act('service.stop', { host: other })).rejects.toMatchObject(
-      failure('refused', /others must all be well/),
-    )
+    await expect(act('service.stop', { host: other })).rejects.toMatchObject(refusal('health'))
 
     // The way back over the old data is barred once the new member has run.
     await act('dir.deactivate', { host: to })
@@ -330,6 +329,7 @@ describe('moving', () => {
     await expect(act('service.start', { host: from })).rejects.toMatchObject(
       failure('refused', /its data is stale: h4:.* has newer data of member/),
     )
+    expect(record.named('action.refused').at(-1)?.data).toMatchObject({ code: 'instance', guard: 'instance' })
     await act('dir.setAside', { host: from })
     await act('dir.activate', { host: to })
     await act('etcd.member.update', { member, host: to })
@@ -366,6 +366,34 @@ describe('moving', () => {
     expect(after.byName[name]).toMatchObject({ id: member?.id, host: from })
   }, 60_000)
 
+  test('a failed start is explained only by what etcd has logged since it began', async () => {
+    const { host = '' } = (await healthy()).members.find(({ isLeader }) => !isLeader) ?? {}
+    const { service } = layoutOn(demo(), host)
+    if (service.manager !== 'script') throw new Error('The lab starts etcd with scripts.')
+    const { log = '' } = service
+    const program = service.start.at(0) ?? ''
+    const fatal = (error: string) => JSON.stringify({ level: 'fatal', msg: 'discovery failed', error })
+    const original = readFileSync(program, 'utf8')
+    const failureAfter = (command: string) => {
+      writeFileSync(program, `#!/bin/sh\n${command}\nexit 1\n`)
+      return act('service.start', { host }).then(() => '', messageOf)
+    }
+    await act('service.stop', { host })
+    appendFileSync(log, `{"level":"info","msg":"Running: "}\n${fatal('has already been bootstrapped')}\n`)
+
+    const refused = await failureAfter(`echo no permit | tee -a '${log}' >&2`)
+    expect(refused).toContain('no permit')
+    expect(refused).not.toContain('bootstrapped')
+    for (const redirection of ['>>', '>']) {
+      const crashed = await failureAfter(`echo '${fatal('address already in use')}' ${redirection}'${log}'`)
+      expect(crashed).toContain(exitCauses.addressInUse.text)
+      expect(crashed).not.toContain('quorate-mark')
+    }
+
+    writeFileSync(program, original)
+    await act('service.start', { host })
+  }, 60_000)
+
   // Last of all, because a member that ran elsewhere has acknowledged what its own data lacks.
   test('etcd that comes up with other data is stopped again', async () => {
     const { host = '' } = (await healthy()).members.find(({ isLeader }) => !isLeader) ?? {}
@@ -374,9 +402,7 @@ describe('moving', () => {
     cpSync(dataDir, `${dataDir}-other`, { recursive: true })
     const before = readFileSync(config.path, 'utf8')
     writeFileSync(config.path, `${before}ETCD_DATA_DIR='${dataDir}-other'\n`)
-    await expect(act('service.start', { host })).rejects.toMatchObject(
-      failure('refused', /would use other data/),
-    )
+    await expect(act('service.start', { host })).rejects.toMatchObject(refusal('next-start-sound'))
     // Only the shell knows this value, so the start is made.
     writeFileSync(config.path, `${before}ETCD_DATA_DIR="$(echo '${dataDir}-other')"\n`)
     await expect(act('service.start', { host })).rejects.toMatchObject(

@@ -93,8 +93,16 @@ export function nextSettings(
 const containerTools =
   /\b(docker|podman|nerdctl|ctr|crictl|rkt|runc|chroot|unshare|bwrap|systemctl|systemd-run|snap)\b/
 
+const placedAt = (where: string, { flag, value, way, open }: Omit<Placed, 'where'>): Placed => ({
+  flag,
+  value,
+  way,
+  open,
+  where,
+})
+
 function placed(found: ReadonlyMap<string, Found>, where: string): readonly Placed[] {
-  return [...found].map(([flag, { value, way, open }]) => ({ flag, value, way, open, where }))
+  return [...found].map(([flag, setting]) => placedAt(where, { ...setting, flag }))
 }
 
 function withChanges(
@@ -120,13 +128,7 @@ function settingsIn(source: SourceText): readonly Placed[] {
     case 'words':
       return placed(processSettings(text) ?? new Map(), where)
     case 'variables':
-      return environmentSettings(text).slots.map(({ flag, value, way, open }) => ({
-        flag,
-        value,
-        way,
-        open,
-        where,
-      }))
+      return environmentSettings(text).slots.map((slot) => placedAt(where, slot))
     case 'unit':
       return unitSlots(source)
     case 'script':
@@ -148,13 +150,7 @@ function unitSlots({ where, text }: SourceText): readonly Placed[] {
       ?.match(/^ExecStart=.*/gm)
       ?.join('\n') ?? ''
   return [
-    ...slots.map(({ flag, value, way, open, drop }) => ({
-      flag,
-      value,
-      way,
-      open,
-      where: fileAt(drop.start),
-    })),
+    ...slots.map((slot) => placedAt(fileAt(slot.drop.start), slot)),
     ...(parsed ? [] : forcedIn(command, where)),
   ]
 }
@@ -167,10 +163,7 @@ function wrapperSettings({ where, text }: SourceText): readonly Placed[] {
   )
   const { slots = [] } = ifParsed(() => scriptSettings(plain)) ?? {}
   const flags = slots.filter(({ way }) => way === 'flag')
-  return [
-    ...flags.map(({ flag, value, way, open }) => ({ flag, value, way, open, where })),
-    ...forcedIn(plain, where),
-  ]
+  return [...flags.map((slot) => placedAt(where, slot)), ...forcedIn(plain, where)]
 }
 
 function forcedIn(text: string, where: string): readonly Placed[] {

@@ -3,7 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'
-import { provenField, startEtcd } from './start.ts'
+import { startedMember, startEtcd } from './start.ts'
 import { placeOf, checkServing, stopCommand } from './stopping.ts'
 
 export const serviceRestart = defineAction({
@@ -21,12 +21,7 @@ export const serviceRestart = defineAction({
       .default(false)
       .describe('Restart it even if it is the only voter. The cluster is down until it is back'),
   }),
-  output: z.strictObject({
-    state: z.string().describe('Always "running"'),
-    memberId: z.string().describe('ID of the member that the data belongs to, lower-case hex'),
-    clusterId: z.string().describe('ID of the cluster that the data belongs to, lower-case hex'),
-    proven: provenField,
-  }),
+  output: startedMember,
   timeoutMs: 300_000,
   preconditions: [serviceManagerRight, jobStorable, restartSound],
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),

@@ -10,15 +10,15 @@ user=$1 data=$2 data_set=$3 log=$4 log_set=$5; shift 5
 
 # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
 is_same() { [ "$1" = "$2" ] || [ "$1" -ef "$2" ]; }
-is_same "$data" "$data_set" && echo 'same data'
-is_same "$log" "$log_set" && echo 'same log'
-echo "not mounted $(not_mounted "$data" "$log")"
+is_same "$data" "$data_set" && echo 'same-data'
+is_same "$log" "$log_set" && echo 'same-log'
+echo "not-mounted $(not_mounted "$data" "$log")"
 case $user in
   '' | --*) ;;
   *)
     name=${user%%:*} group=${user#*:}
     if id "$name" >/dev/null 2>&1; then user="--reuid=$name --regid=${group:-$(id -g "$name")} --init-groups"
-    else user=; case $name in *[!0-9]*) echo 'no user' ;; esac; fi ;;
+    else user=; case $name in *[!0-9]*) echo 'no-user' ;; esac; fi ;;
 esac
 # shellcheck disable=SC2086 # `user` holds several options.
 [ -n "$user" ] && [ "$(id -u)" -eq 0 ] && setpriv $user true 2>/dev/null || user=
@@ -36,7 +36,7 @@ for newest in "$log"/*.wal; do :; done
   { read -r name <"$process/comm"; } 2>/dev/null || continue
   [ "$name" = etcd ] || continue
   # shellcheck disable=SC2010 # grep reads the targets of the links.
-  ! ls -l "$process/fd" 2>/dev/null | grep -F " $(readlink -m "$log")/" | grep -q '\.wal (deleted)$' || echo 'log deleted'
+  ! ls -l "$process/fd" 2>/dev/null | grep -F " $(readlink -m "$log")/" | grep -q '\.wal (deleted)$' || echo 'log-deleted'
 done
 for path in "$data" "$data/member" "$data/member/snap" "$data/member/snap/db" "$log" "$newest"; do
   [ -e "$data/member" ] && [ -e "$path" ] && ! may -w "$path" && { echo "unwritable $path"; break; }

@@ -67,11 +67,11 @@ export async function readStartFiles(
     }),
     unwritable: /^unwritable (.*)$/m.exec(head)?.[1] ?? '',
     dataBehind: /^behind (.*)$/m.exec(head)?.[1] ?? '',
-    notMounted: /^not mounted (.*)$/m.exec(head)?.[1] ?? '',
-    logDeleted: /^log deleted$/m.test(head),
-    sameData: /^same data$/m.test(head),
-    sameLog: /^same log$/m.test(head),
-    unknownUser: /^no user$/m.test(head),
+    notMounted: /^not-mounted (.*)$/m.exec(head)?.[1] ?? '',
+    logDeleted: /^log-deleted$/m.test(head),
+    sameData: /^same-data$/m.test(head),
+    sameLog: /^same-log$/m.test(head),
+    unknownUser: /^no-user$/m.test(head),
   }
 }
 

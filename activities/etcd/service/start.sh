@@ -1,19 +1,22 @@
 #!/bin/sh
 # Starts etcd and then searches for its process. A failed start command gives its exit code.
-# Arguments: DATA-DIRECTORY, LOG-DIRECTORY, CLIENT-PORT and PEER-PORT in hex, the start command.
+# Arguments: DATA-DIRECTORY, LOG-DIRECTORY, CLIENT-PORT and PEER-PORT in hex; COUNT of words in the command that prints
+# a mark for the end of etcd's log, that command, the start command.
 # stdin is a file whose time tells when the start began.
-# Prints one line for each process, or nothing if the host does not show processes. started-etcd.ts parses the lines,
-# and has the words of `opened` as `untouched`.
+# Prints the mark, and one line for each process if the host shows processes. Without a process, it prints whether etcd
+# has opened the data. started-etcd.ts parses the lines.
 #
 # etcd opens its ports first, then its database, then its log. Files are compared by device and inode, because their
 # paths differ in a container.
 # Source: etcd 3.4 to 3.7, `StartEtcd` in embed/etcd.go and `bootstrap` in etcdserver.
 
-data=$1 log=$2 client=$3 peer=$4; shift 4
+data=$1 log=$2 client=$3 peer=$4 count=$5; shift 5
+. ../managers/two-commands.sh
 
 # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt.
-opened() { [ "$data" -nt /dev/stdin ] || echo "(etcd has not opened $data)"; }
-"$@" || { code=$?; opened >&2; exit "$code"; }
+opened() { [ "$data" -nt /dev/stdin ] || echo quorate-untouched; }
+echo "quorate-mark $(first "$count" "$@" </dev/null 2>/dev/null)"
+second "$count" "$@" >&2 || { code=$?; opened; exit "$code"; }
 [ -d /proc/self/fd ] || exit 0
 # shellcheck disable=SC2086 # The fields become arguments.
 began() { read -r stat <"/proc/$1/stat" || return; set -- ${stat##*) }; echo "${20}"; }

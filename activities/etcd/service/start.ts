@@ -1,23 +1,32 @@
 import { z } from 'zod'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { etcdErrorCode } from '../client/errors.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { JobFailed } from '../../host/ssh/job.ts'
+import type { Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager, readServiceState } from '../managers/manager.ts'
-import { withRecentLog } from '../managers/recent-log.ts'
+import { timeMark } from '../managers/commands.ts'
+import { judgeLog } from '../managers/exit-cause.ts'
+import { causeIn } from '../managers/known-exits.ts'
+import { readLog } from '../managers/last-start.ts'
+import { explainLog, wayOut } from '../managers/recent-log.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { lookWords, startedIn, untouched } from './started-etcd.ts'
+import { isUntouched, logMarkIn, lookWords, startedIn } from './started-etcd.ts'
 import { correctData, judgeStarted } from './judge-started.ts'
 
-/** The output field for the result of `startEtcd`. */
-export const provenField = z
-  .boolean()
-  .describe(
-    'A check on the host has shown that etcd uses this data and listens on the right ports; false if the host does not allow that check',
-  )
+/** The output of an action that has started a member. */
+export const startedMember = z.strictObject({
+  state: z.string().describe('Always "running"'),
+  memberId: z.string().describe('ID of the member, lower-case hex'),
+  clusterId: z.string().describe('ID of the cluster, lower-case hex'),
+  proven: z
+    .boolean()
+    .describe(
+      'A check on the host has shown that etcd uses this data and listens on the right ports; false if the host does not allow that check',
+    ),
+})
 
 export interface Start {
   readonly host: RemoteHost
@@ -44,18 +53,23 @@ const startScript = shellScript('etcd/service/start.sh')
  */
 export async function startEtcd(context: ActionContext, start: Start): Promise<boolean> {
   const { host, layout, part, first, memberId, hasData } = start
-  const service = serviceManager(layout.service)
-  const startAndLook = ['sh', '-c', startScript, 'start', ...lookWords(layout), ...service.start]
+  const { logMark = timeMark, start: command } = serviceManager(layout.service)
+  const words = [...lookWords(layout), String(logMark.length), ...logMark, ...command]
+  const startAndLook = ['sh', '-c', startScript, 'start', ...words]
   const argv = first ? ['sh', '-c', first.script, 'start', ...first.words, ...startAndLook] : startAndLook
   const key = jobKey(context, part)
   const { signal } = context
-  const { stdout } = await host
+  const printed = await host
     .job(key, { argv, stdin: BEGINNING }, { signal })
     .catch(async (error: unknown) => {
-      throw await explained(context, start, error)
+      if (!(error instanceof JobFailed)) throw error
+      // Without an error output, the message of the job would quote the lines of start.sh.
+      const silent = `The start command on ${host.name} ended with exit code ${error.code}.`
+      const message = error.printed.stderr.trim() === '' ? silent : error.message
+      throw await explained(context, start, message, error.printed)
     })
-  const seen = startedIn(stdout)
-  if (seen.length === 0) await throwIfStopped(context, start, stdout)
+  const seen = startedIn(printed.stdout)
+  if (seen.length === 0) await throwIfStopped(context, start, printed)
   const verdict = judgeStarted(seen, { host: host.name, layout, memberId })
   if (verdict.kind !== 'wrong') return verdict.kind === 'right'
   // A member that runs without its data lacks writes that it acknowledged, and the cluster could lose them.
@@ -67,7 +81,7 @@ export async function startEtcd(context: ActionContext, start: Start): Promise<b
   )
 }
 
-/** etcd usually detects stale data itself and exits (`staleData` in `explainEtcd`). */
+/** etcd usually detects stale data itself and exits (`staleData` in known-exits.ts). */
 const replaceIfStale =
   'If etcd then reports that its data is out of date, replace the member (etcd-replace-member).'
 
@@ -85,25 +99,37 @@ async function stopAgain(context: ActionContext, { host, layout, part }: Start):
 
 const markScript = '[ ! -d "$1/member" ] || : >"$1/member/quorate-ran-elsewhere"; shift; "$@"'
 
-/** Adds etcd's recent log to the error of a failed start. Stops etcd if it was started without its data. */
-async function explained(context: ActionContext, start: Start, failed: unknown): Promise<unknown> {
+type Printed = Pick<Exited, 'stdout' | 'stderr'>
+
+/**
+ * Returns the error for a failed start, with the cause from what etcd has logged since that start began. Stops etcd if it
+ * was started without its data.
+ */
+async function explained(
+  context: ActionContext,
+  start: Start,
+  message: string,
+  { stdout, stderr }: Printed,
+): Promise<ActionError> {
   const { host, layout } = start
-  const error = await withRecentLog(failed, host, layout.service)
-  if (!(error instanceof ActionError) || !error.message.includes(untouched)) return error
-  if (etcdErrorCode(error.message) !== 'staleData') return error
-  await stopAgain(context, start)
-  return new ActionError(
-    `etcd on ${host.name} was started without its data and exited. The data in ${layout.dataDir} was not opened and is intact. ${correctData(layout)} Then retry. ${replaceIfStale}`,
-    { cause: error },
-  )
+  const mark = logMarkIn(stdout)
+  const read = mark === undefined ? undefined : await readLog(host, layout.service, mark)
+  const log = read && 'value' in read ? read.value : ''
+  const untouched = isUntouched(stdout)
+  if (untouched && [judgeLog(log).cause, causeIn(stderr)].includes('staleData')) {
+    await stopAgain(context, start)
+    return new ActionError(
+      `etcd on ${host.name} was started without its data and exited. The data in ${layout.dataDir} was not opened and is intact. ${correctData(layout)} Then retry. ${replaceIfStale}`,
+    )
+  }
+  const data = untouched && `etcd has not opened ${layout.dataDir}.`
+  return new ActionError([message, data, explainLog(log) || wayOut(stderr)].filter(Boolean).join(' '))
 }
 
 /** Throws `ActionError` if etcd has exited after its start. Otherwise the host just does not show its processes. */
-async function throwIfStopped(context: ActionContext, start: Start, output: string): Promise<void> {
+async function throwIfStopped(context: ActionContext, start: Start, printed: Printed): Promise<void> {
   const { host, layout, part } = start
-  const state = await readServiceState(host, layout)
-  if (state === 'running') return
+  if ((await readServiceState(host, layout)) === 'running') return
   await forgetJob(host, jobKey(context, part))
-  const error = new ActionError(`etcd was started on ${host.name} and died a moment later. ${output}`.trim())
-  throw await explained(context, start, error)
+  throw await explained(context, start, `etcd was started on ${host.name} and died a moment later.`, printed)
 }

@@ -61,5 +61,8 @@ export function listenerIn(text: string): ListenAddress {
   return { address, port: Number.parseInt(port, 16) }
 }
 
-/** start.sh prints these words if etcd did not write to the data directory. A normal start always writes. */
-export const untouched = 'etcd has not opened'
+/** Returns the mark that start.sh has printed for the end of etcd's log before the start. */
+export const logMarkIn = (output: string): string | undefined => /^quorate-mark (.*)$/m.exec(output)?.[1]
+
+/** Returns true if start.sh has found that etcd did not write to the data directory. A normal start always writes. */
+export const isUntouched = (output: string): boolean => /^quorate-untouched$/m.test(output)

@@ -2,6 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { clusterNamed } from '../../../activities/common/look-up.ts'
+import { layoutOn } from '../../../activities/etcd/client/look-up.ts'
+import { timeMark } from '../../../activities/etcd/managers/commands.ts'
+import { serviceManager } from '../../../activities/etcd/managers/manager.ts'
 import { type Inspection, inspection } from '../../../activities/etcd/inspect/inspection.ts'
 import type { Cluster, Service } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -197,6 +201,12 @@ describeOnHosts('services on real hosts', () => {
       else await expect(starting).rejects.toThrow(/failed to find any PEM data in key input/)
       await sh(host, 'mv /etc/etcd/pki/away.key /etc/etcd/pki/peer.key')
       await act('service.stop', { host })
+      // The next start does not see that failure.
+      const { service } = layoutOn(clusterNamed(await acting.environment.inventory(), 'demo'), host)
+      const { log, logMark = timeMark } = serviceManager(service)
+      const mark = (await lab.run(host, logMark)).stdout.trim()
+      const since = await lab.run(host, log?.({ lines: 1000, mark }) ?? ['true'])
+      expect(since.stdout).not.toMatch(/PEM data|ExitCode/)
       await act('service.start', { host })
       await healthy()
     })

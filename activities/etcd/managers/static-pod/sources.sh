@@ -1,10 +1,8 @@
 #!/bin/sh
-# Prints what runs now. The manifest is the only source of a start. ../sources-functions.sh describes the output.
-# Arguments: DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", the command that succeeds if etcd is fenced.
+# Prints what runs now. The manifest is the only source of a start.
+# Arguments: MANIFEST, and those of ../sources-functions.sh.
 
-data=$1 config=$2 program=$3; shift 3
 . ../sources-functions.sh
 
-report_fence "$@"
 report_etcd
 exit 0

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints the end of the unit's journal.
-# Arguments: UNIT, LINES, MINUTES or "".
+# Arguments: UNIT, LINES, MINUTES or "", SINCE in seconds since 1970 or "".
 
-unit=$1 lines=$2 minutes=$3
+unit=$1 lines=$2 minutes=$3 since=$4
 
-journalctl --unit "$unit" ${minutes:+"--since=-$minutes min"} --lines="$lines" --output=cat --no-pager
+journalctl --unit "$unit" ${minutes:+"--since=-$minutes min"} ${since:+"--since=@$since"} --lines="$lines" --output=cat --no-pager

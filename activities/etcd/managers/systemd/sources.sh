@@ -1,13 +1,12 @@
 #!/bin/sh
-# Prints what systemd would start, and what runs now. ../sources-functions.sh describes the output.
-# Arguments: UNIT, DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", the command that succeeds if etcd is fenced.
+# Prints what systemd would start, and what runs now.
+# Arguments: UNIT, and those of ../sources-functions.sh.
 #
 # Source: systemd.exec(5), "Environment Variables in Spawned Processes", for the order of the variables.
 
-unit=$1 data=$2 config=$3 program=$4; shift 4
+unit=$1
 . ../sources-functions.sh
 
-report_fence "$@"
 seen=$(systemctl show --property=LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
 part properties ''; printf '%s\n' "$seen"
 part words 'the environment of systemd (systemctl show-environment)'
