@@ -35,7 +35,7 @@ checks:
       - that: steps.before.members.all(m, m.name != inputs.name)
         else: ${{ inputs.cluster }} already has a member named ${{ inputs.name }}. Choose another name.
       # The run reuses a member that an interrupted run added for this host, if it never started.
-      - that: steps.before.members.all(m, m.peerHost != inputs.to || m.name.startsWith('(not started'))
+      - that: steps.before.members.all(m, m.peerHost != inputs.to || !m.started)
         else: ${{ inputs.to }} already runs a member of ${{ inputs.cluster }}. Choose another host.
       - that: steps.before.alarms.size() == 0
         else: "Clear the alarms first: ${{ steps.before.alarms.join(', ') }}."

@@ -93,7 +93,9 @@ steps:
         gate: etcd.inspect
         with: { hash: false }
         # A learner that an interrupted run has added is started later.
-        until: gate.byName[vars.first.name].healthy && gate.problems.all(p, p.startsWith('(not started'))
+        until: >-
+          gate.byName[vars.first.name].healthy &&
+          gate.findings.all(f, gate.members.exists(m, m.name == f.member && !m.started))
         every: 200ms
         timeout: 2m
 

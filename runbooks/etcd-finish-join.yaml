@@ -26,9 +26,9 @@ checks:
   - set:
       meant: ${{ steps.before.members.filter(m, m.id != "" && inputs.member in ["", m.name, m.id]) }}
   - set:
-      unstarted: ${{ vars.meant.filter(m, m.name.startsWith("(not started") || m.isLearner && inputs.drop) }}
-      learners: ${{ vars.meant.filter(m, m.isLearner && !inputs.drop && !m.name.startsWith("(not started")) }}
-      unknown: ${{ vars.meant.filter(m, !m.isLearner && m.host == "" && !m.name.startsWith("(not started")) }}
+      unstarted: ${{ vars.meant.filter(m, !m.started || m.isLearner && inputs.drop) }}
+      learners: ${{ vars.meant.filter(m, m.isLearner && !inputs.drop && m.started) }}
+      unknown: ${{ vars.meant.filter(m, !m.isLearner && m.host == "" && m.started) }}
   - name: there is something to finish
     assert:
       - that: vars.unstarted.size() + vars.learners.size() + vars.unknown.size() > 0

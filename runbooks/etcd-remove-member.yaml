@@ -132,7 +132,7 @@ steps:
   - uses: inventory.remove # A host that does not answer does not become a spare: every run would try to reach it.
     with:
       keepHost: ${{ steps.old.sshReachable }}
-  - if: steps.before.alarms.exists(a, a.endsWith(' on ' + inputs.member))
+  - if: steps.before.raised.exists(alarm, alarm.member == inputs.member)
     uses: etcd.alarm.disarm # etcd keeps the alarm of a removed member, and a CORRUPT alarm still blocks writes.
   - id: after
     name: the healthy members stay healthy
