@@ -57,6 +57,12 @@ export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
+/** The audit log lacks a run. */
+export class NotOnRecord extends UsageError {}
+
+/** There is no audit log at the given place. */
+export class NoRecord extends UsageError {}
+
 /** Makes the error for an unknown name. It suggests the closest name, or lists the available ones. */
 export const unknownName = (kind: string, name: string, names: readonly string[]): UsageError =>
   new UsageError(`There is no ${kind} "${name}". ${suggest(name, names) ?? ''}`.trim())

@@ -4,7 +4,7 @@ import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow, Verification } from '../audit/record/store.ts'
 import type { SealKey } from '../audit/verify/seal-key.ts'
 import type { VerifyOptions } from '../audit/verify/verify.ts'
-import { type FlagSpec, type Invocation, UsageError } from './command.ts'
+import { type FlagSpec, type Invocation, NoRecord, NotOnRecord, UsageError } from './command.ts'
 import { exitCodes } from './exit-codes.ts'
 import { stateDirectory } from './home.ts'
 import { setting } from './setting.ts'
@@ -35,7 +35,7 @@ export async function withRecord<Answer>(
 ): Promise<Answer> {
   const place = recordPlace(flags?.text('record'), environment)
   if (!isDatabase(place) && !existsSync(place))
-    throw new UsageError(
+    throw new NoRecord(
       `There is no record at ${place}. A worker creates it when it starts. Use --record or QUORATE_AUDIT for another place.`,
     )
   const { openStore } = await import('../audit/record/open.ts')
@@ -93,7 +93,7 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
   const [only] = alike
   if (only && alike.every(({ workflow }) => workflow === only.workflow) && total <= mostCompared) return only
   if (alike.length === 0)
-    throw new UsageError(`There is no run "${text}" on record. \`quorate audit list\` lists all runs.`)
+    throw new NotOnRecord(`There is no run "${text}" on record. \`quorate audit list\` lists all runs.`)
   const some = [...new Set(alike.map(({ workflow }) => workflow))].slice(0, 5).join(', ')
   throw new UsageError(
     `"${text}" matches several runs: ${some}${alike.length > 5 ? ', …' : ''}. Write more of the ID.`,

@@ -4,7 +4,7 @@ import type { UpdateName } from '../workflows/contract/ports.ts'
 import type { RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
 import { decisionStatement } from '../dsl/policy/signed.ts'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
-import { isNotFound, Rejected, Unreachable } from './errors.ts'
+import { isNotFound, NoSuchRun, Rejected, Unreachable } from './errors.ts'
 import type { SigningKey } from './signing.ts'
 
 export interface DecideOptions {
@@ -80,7 +80,7 @@ export async function cancelRun(connection: TemporalConnection, id: string, by: 
       .catch((error: unknown) => isNotFound(error) || Promise.reject(error))
     await connection.ask(() => handle.cancel())
   } catch (error) {
-    if (isNotFound(error)) throw new Rejected(`There is no open run ${id}: it has ended, or never existed.`)
+    if (isNotFound(error)) throw new NoSuchRun(`There is no open run ${id}: it has ended, or never existed.`)
     throw error
   }
 }

@@ -10,6 +10,9 @@ export class Rejected extends Error {
   override readonly name = 'Rejected'
 }
 
+/** The named run does not exist, or is not open. */
+export class NoSuchRun extends Rejected {}
+
 /** Tells whether Temporal has no such run, or none that is open. */
 export const isNotFound = (error: unknown): boolean =>
   error instanceof Error && error.name === 'WorkflowNotFoundError'

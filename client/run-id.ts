@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { runIdFrom } from '../dsl/program/run-id.ts'
 import { listed } from '../dsl/util/near.ts'
-import { Rejected } from './errors.ts'
+import { NoSuchRun, Rejected } from './errors.ts'
 
 /** Derives the ID from a key, so that a repeated request starts only one run. */
 export const runIdOf = (runbook: string, cluster: string | undefined, key: string): string =>
@@ -28,7 +28,7 @@ export interface Candidate {
 
 function only(candidates: readonly Candidate[], none: string): string {
   const [first, ...others] = candidates
-  if (first === undefined) throw new Rejected(none)
+  if (first === undefined) throw new NoSuchRun(none)
   if (others.length === 0) return first.id
   const names = candidates.map(({ id }) => id)
   throw new Rejected(`Several runs match: ${listed(names, 8)}. Name one of them.`)

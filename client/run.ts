@@ -11,7 +11,7 @@ import { recordOf } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import type { TemporalConnection } from './connection.ts'
-import { isNotFound, Rejected } from './errors.ts'
+import { isNotFound, NoSuchRun } from './errors.ts'
 import { phaseWords } from './phase-words.ts'
 import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
@@ -62,6 +62,8 @@ export interface ActionProgress {
   readonly action: string
   readonly attempt: number
   readonly text?: string
+  /** Set while the condition of a gate is true. */
+  readonly holds?: true
   readonly done?: number
   readonly total?: number
   readonly unit?: string
@@ -221,7 +223,7 @@ export async function summarizeRun(
 
 function unknownRun(id: string): (error: unknown) => never {
   return (error) => {
-    if (isNotFound(error)) throw new Rejected(`There is no run "${id}". See \`quorate runs\`.`)
+    if (isNotFound(error)) throw new NoSuchRun(`There is no run "${id}". See \`quorate runs\`.`)
     throw error
   }
 }
@@ -294,9 +296,10 @@ function heartbeatOf({ heartbeatDetails }: PendingActivity): unknown {
 }
 
 function pickProgress(details: unknown): Partial<ActionProgress> {
-  const { text, done, total, unit } = recordOf(details)
+  const { text, holds, done, total, unit } = recordOf(details)
   return {
     ...(typeof text === 'string' ? { text } : {}),
+    ...(holds === true ? { holds } : {}),
     ...(typeof done === 'number' ? { done } : {}),
     ...(typeof total === 'number' ? { total } : {}),
     ...(typeof unit === 'string' ? { unit } : {}),

@@ -8,7 +8,7 @@ import { failureWords } from './test-schema.ts'
 
 export type ScriptedAnswer =
   | { readonly kind: 'output'; readonly fields: Values }
-  | { readonly kind: FailureKind; readonly message: string }
+  | { readonly kind: FailureKind; readonly message: string; readonly code?: string }
 
 /** The answers under one name of `given`. */
 interface Given {
@@ -93,12 +93,20 @@ function answerOf(source: unknown): ScriptedAnswer {
   const word = failureWord(source)
   const fields = isFields(source) ? source : {}
   if (word === undefined) return { kind: 'output', fields }
-  return { kind: word === 'fails' ? 'failed' : word, message: asText(fields[word] ?? '') }
+  const { code } = fields
+  const kind = word === 'fails' ? 'failed' : word
+  return { kind, message: asText(fields[word] ?? ''), ...(typeof code === 'string' && { code }) }
 }
 
-/** Returns `fails`, `refused` or `unknown` if the source is a map with only this key and a message. */
+/**
+ * Returns `fails`, `refused` or `unknown` if the source is a map with only this key and a message. A refusal may have a
+ * `code` too.
+ */
 export function failureWord(source: unknown): (typeof failureWords)[number] | undefined {
-  const [[key, message] = ['', undefined], ...others] = isFields(source) ? Object.entries(source) : []
+  const fields = isFields(source) ? source : {}
+  const hasCode = 'refused' in fields && typeof fields['code'] === 'string'
+  const entries = Object.entries(fields).filter(([name]) => !hasCode || name !== 'code')
+  const [[key, message] = ['', undefined], ...others] = entries
   if (others.length > 0 || typeof message !== 'string') return undefined
   return failureWords.find((word) => word === key)
 }

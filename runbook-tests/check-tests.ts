@@ -83,7 +83,7 @@ function checkAnswer(check: Check, action: ActionSpec, answer: YamlNode): void {
     ({ key }) => failureWords.some((word) => word === key) && !Object.hasOwn(fields, key),
   )
   if (failure === undefined) return checkFields(check, answer, action.output)
-  const message = `"${failure.key}" must be the only key, and its value is the message.`
+  const message = `"${failure.key}" must be the only key, and its value is the message.${failure.key === 'refused' ? ' It may have a "code" beside it.' : ''}`
   report(check, failure.keyRange, 'WRONG_VALUE', message)
 }
 

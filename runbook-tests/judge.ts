@@ -35,6 +35,7 @@ export function judge(
   const differences: Readonly<Record<string, readonly string[] | undefined>> = {
     decide: run.decisionError === undefined ? [] : [run.decisionError],
     end: endDiff(expected.end, run),
+    code: codeDiff(expected.code, run.code),
     message: messageDiff(expected.message, run),
     calls: expected.calls && callsDiff(expected.calls, run.calls),
     changes: expected.changes && callsDiff(expected.changes, changes),
@@ -79,6 +80,11 @@ const offersOf = ({ failure, offers, withheld }: Waiting): readonly string[] => 
   `it waits at ${failure.step}, and offers ${listed(offers)}`,
   ...Object.entries(withheld).map(([kind, why]) => `${kind} is withheld: ${why}`),
 ]
+
+const codeDiff = (expected: string | undefined, code: string | undefined): readonly string[] =>
+  expected === undefined || expected === code
+    ? []
+    : [`expected the code ${expected}, but ${code === undefined ? 'there is none' : `it is ${code}`}`]
 
 function messageDiff(expected: string | undefined, { message }: PlayedRun): readonly string[] {
   if (expected === undefined || matchesText(expected, message)) return []
@@ -128,12 +134,13 @@ const waitOf = (item: unknown): ExpectedWait =>
   waitSchema.parse(typeof item === 'string' ? { at: item } : item)
 
 function waitDiff(expected: ExpectedWait, waiting: Waiting): readonly string[] {
-  const { at, failure, message, offers, withheld = {} } = expected
+  const { at, code, failure, message, offers, withheld = {} } = expected
   const asked = waiting.approval?.message ?? ''
   if (!matchesStep(at, waiting.failure.step))
     return [`- ${at}`, `+ ${waiting.failure.step}: ${messageOf(waiting)}`]
   const wrongOffers = offers !== undefined && !sameWords(offers, waiting.offers)
   return [
+    ...codeDiff(code, waiting.failure.code).map((line) => `${at}: ${line}`),
     ...(failure === undefined || matchesText(failure, waiting.failure.message)
       ? []
       : [`${at}: expected ${failure}, but it failed with: ${waiting.failure.message}`]),

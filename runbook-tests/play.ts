@@ -28,6 +28,10 @@ export interface PlayedRun {
   readonly end: RunEnd['kind'] | 'waiting'
   /** The message at the end, or the question of a run that waits. */
   readonly message: string
+  /** The code of the refusal that the run ends with, or waits at. */
+  readonly code?: string | undefined
+  /** True if the run did not start, because an input names hosts that the test's inventory lacks. */
+  readonly lacksHosts?: boolean
   readonly calls: readonly ActionCall[]
   readonly waits: readonly Waiting[]
   readonly notices: readonly Notice[]
@@ -43,7 +47,14 @@ export async function play(program: Program, script: Script, complete: CompleteO
   const { startMs } = script
   const nothing = { calls: [], waits: [], notices: [], steps: [], outputs: {}, endedMs: startMs }
   const start = startOfTest(program, script.inputs, script.inventories ?? [])
-  if ('refusal' in start) return { ...nothing, end: 'failed', message: start.refusal }
+  if ('refusal' in start)
+    return {
+      ...nothing,
+      end: 'failed',
+      message: start.refusal,
+      code: 'invalid-input',
+      lacksHosts: start.lacksHosts,
+    }
   const ports = new ScriptedPorts(new Answers(...script.given), script.decide, complete, startMs)
   const run = { id: `${program.name}-test`, runbook: program.name }
   const initial = initialValues({ ...start, by: 'tester' }, run, new Date(startMs).toISOString())
@@ -53,13 +64,17 @@ export async function play(program: Program, script: Script, complete: CompleteO
   return { ...nothing, ...unusedDecision(unused), ...end, calls, waits, notices, steps, endedMs: ports.now() }
 }
 
-type End = Pick<PlayedRun, 'end' | 'message' | 'decisionError'> & Partial<Pick<PlayedRun, 'outputs'>>
+type End = Pick<PlayedRun, 'end' | 'message' | 'code' | 'decisionError'> & Partial<Pick<PlayedRun, 'outputs'>>
 
 async function endOf(run: Promise<RunEnd>): Promise<End> {
   try {
     const end = await run
     if (end.kind === 'done') return { end: 'done', message: end.message ?? '', outputs: end.outputs }
-    return { end: end.kind, message: describeEnd(end) }
+    return {
+      end: end.kind,
+      message: describeEnd(end),
+      code: 'failure' in end ? end.failure?.code : undefined,
+    }
   } catch (error) {
     if (error instanceof TooManyCalls)
       return { end: 'failed', message: `The run was stopped: ${error.message}.` }
@@ -68,6 +83,7 @@ async function endOf(run: Promise<RunEnd>): Promise<End> {
     return {
       end: 'waiting',
       message: messageOf(waiting),
+      code: waiting.failure.code,
       ...(decisionError !== undefined && { decisionError }),
     }
   }

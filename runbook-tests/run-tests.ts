@@ -47,10 +47,10 @@ function decisionOf(item: unknown): ScriptedDecision {
   return { kind, step: String(step), ...details, afterMs: parseDuration(after) ?? 0 }
 }
 
-/** A runbook fails when it reads a field that the test does not give. */
-function missingFieldHint({ message, waits }: PlayedRun): string | undefined {
+/** A runbook fails when it reads a field that the test does not give. The patterns are messages of cel-js. */
+function missingFieldHint({ message, waits, lacksHosts }: PlayedRun): string | undefined {
   const messages = [message, ...waits.map(({ failure }) => failure.message)].join(' ')
-  if (/unknown variable: inventory|matches no host/i.test(messages))
+  if (lacksHosts || /unknown variable: inventory/i.test(messages))
     return 'Give the hosts, groups and clusters that the runbook reads under "inventory".'
   const missing = /no such key: (\w+)/i.exec(messages)?.[1]
   return missing === undefined

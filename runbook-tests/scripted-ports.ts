@@ -174,7 +174,7 @@ export class ScriptedPorts implements Ports {
     if (++this.#answered > MOST_ANSWERS + this.#answeredSteps.add(call.step).size * ANSWERS_OF_STEP)
       throw new TooManyCalls(`it asked for more than ${MOST_ANSWERS} answers`)
     const answer = this.#answers.next(call.action, call.step)
-    if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message)
+    if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message, answer)
     const output = this.#complete(call.action, answer.fields)
     const { returns = 'text' } = call.with
     const returned = isReturns(returns) && typeof returns !== 'string' ? schemaOfReturns(returns) : ''

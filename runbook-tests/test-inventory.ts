@@ -27,7 +27,9 @@ export const testInventorySchema = z
 
 export type TestInventory = z.output<typeof testInventorySchema>
 
-type Start = { readonly inputs: Values; readonly inventory?: Values } | { readonly refusal: string }
+type Start =
+  | { readonly inputs: Values; readonly inventory?: Values }
+  | { readonly refusal: string; readonly lacksHosts: boolean }
 
 /** Checks the inputs of a test, and keeps what a run would keep of the inventories of its file and its own. */
 export function startOfTest(program: Program, given: unknown, inventories: readonly TestInventory[]): Start {
@@ -35,11 +37,17 @@ export function startOfTest(program: Program, given: unknown, inventories: reado
   const facts = written.length === 0 ? undefined : factsOf(written)
   const checked = checkInputs(program.inputs, given, undefined, facts ?? hostsNamedIn(program, given))
   if (!checked.ok)
-    return { refusal: `The inputs are invalid; nothing was touched. ${inputProblemsText(checked.problems)}` }
+    return {
+      refusal: `The inputs are invalid; nothing was touched. ${inputProblemsText(checked.problems)}`,
+      lacksHosts: checkInputs(program.inputs, given).ok,
+    }
   if (facts === undefined) return { inputs: checked.value }
   const kept = keepInventory(program, checked.value, facts)
   if (!kept.ok)
-    return { refusal: `The inventory does not fit; nothing was touched. ${kept.problems.join(' ')}` }
+    return {
+      refusal: `The inventory does not fit; nothing was touched. ${kept.problems.join(' ')}`,
+      lacksHosts: false,
+    }
   return { inputs: checked.value, ...(kept.inventory && { inventory: kept.inventory }) }
 }
 

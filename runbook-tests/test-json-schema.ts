@@ -26,6 +26,7 @@ export function testJsonSchema(catalogue: Catalogue): JsonSchema {
       test: withGiven(fromZod(caseSchema)),
       given: givenSchema(recordOf(recordOf(file['properties'])['given']), actions),
       ...failures,
+      code: { type: 'string', description: 'With `refused`: the code of the refusal.' },
       decision: decisionSchema(),
       wait: fromZod(waitSchema),
       call: callSchema(actions),
@@ -82,7 +83,7 @@ const failures: Readonly<Record<(typeof failureWords)[number], JsonSchema>> = {
 /** Allows output fields and failures together, because editors suggest only the keys of one list. */
 function answerSchema({ output }: ActionSpec): JsonSchema {
   const fields = partial(output)
-  const words = failureWords.map((word) => [word, reference(word)] as const)
+  const words = [...failureWords, 'code'].map((word) => [word, reference(word)] as const)
   return { ...fields, properties: { ...Object.fromEntries(words), ...recordOf(fields['properties']) } }
 }
 

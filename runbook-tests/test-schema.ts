@@ -91,10 +91,11 @@ export const failureWords = ['fails', 'refused', 'unknown'] as const
 
 const inputsText = 'The inputs of the run. Inputs of the file apply to all tests; a test can replace them.'
 const givenText =
-  'The answers of actions, by the name of an action or the id of a step. The answer of a step takes precedence. A map is the answer to every call. A list has one answer for each call, and its last one repeats. `fails`, `refused` or `unknown` with a message is a failure.'
+  'The answers of actions, by the name of an action or the id of a step. The answer of a step takes precedence. A map is the answer to every call. A list has one answer for each call, and its last one repeats. `fails`, `refused` or `unknown` with a message is a failure. A refusal may have a `code`.'
 
 export const waitSchema = z.strictObject({
   at: text.describe('The step at which the run waits.'),
+  code: text.describe('The code of the refusal at that step.').optional(),
   failure: text.describe('A part of the failure, or /a pattern/.').optional(),
   message: text.describe('A part of the message of an approval, or /a pattern/.').optional(),
   offers: z.array(text).describe('All possible decisions, in any order.').optional(),
@@ -109,6 +110,7 @@ export const expectSchema = z.strictObject({
     .enum(ends)
     .describe('How the run ends: `waiting` if it needs a decision that the test does not have.')
     .default('done'),
+  code: text.describe('The code of the refusal that the run ends with, or waits at.').optional(),
   message: text
     .describe('A part of the message at the end, or of the question that the run waits for, or /a pattern/.')
     .optional(),

@@ -1,5 +1,6 @@
 import type { GuardName } from '../../dsl/policy/guards.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 
 // Each class stands for one decision of the caller. `execute.ts` maps them to Temporal's failures.
 
@@ -8,9 +9,17 @@ export class InputError extends Error {
   override readonly name = 'InputError'
 }
 
+/** What refuses: a guard of the engine, a precondition of the action by its name, or something else. */
+type Refuser =
+  | { readonly guard: GuardName }
+  | { readonly precondition: string }
+  | { readonly code: RefusalCode; readonly needs?: Harm }
+
 /** A check or a guard refused the action before it changed anything. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError'
+  /** The name of the guard or the precondition, or else a `RefusalCode`. */
+  readonly code: string
   /** The guard of the engine that refused, if it was one. */
   readonly guard: GuardName | undefined
   /** The name of the action's precondition that does not hold, if it was one. */
@@ -18,19 +27,19 @@ export class RefusedError extends Error {
   /** The harm that lacks an approval, if that is the reason. */
   readonly needs: Harm | undefined
 
-  constructor(
-    message: string,
-    options: ErrorOptions & {
-      readonly guard?: GuardName
-      readonly precondition?: string
-      readonly needs?: Harm
-    } = {},
-  ) {
-    super(message, options)
-    this.guard = options.guard
-    this.precondition = options.precondition
-    this.needs = options.needs
+  constructor(message: string, by: Refuser & ErrorOptions) {
+    super(message, by)
+    this.code = 'guard' in by ? by.guard : 'precondition' in by ? by.precondition : by.code
+    this.guard = 'guard' in by ? by.guard : undefined
+    this.precondition = 'precondition' in by ? by.precondition : undefined
+    this.needs = 'code' in by ? by.needs : undefined
   }
+}
+
+/** Returns the fields by which programs recognize a refusal; none for other errors. */
+export function refusalFields(error: unknown): { readonly code?: string; readonly guard?: GuardName } {
+  if (error instanceof InputError) return { code: 'invalid-input' satisfies RefusalCode }
+  return error instanceof RefusedError ? { code: error.code, ...(error.guard && { guard: error.guard }) } : {}
 }
 
 /** The action failed and did not take effect. */

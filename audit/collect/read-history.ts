@@ -158,10 +158,10 @@ function closingOf(event: HistoryEvent): Closing | undefined {
 function ending(
   outcome: RunOutcome,
   message: string,
-  { outputs = {}, availability }: Partial<RunResult> = {},
+  { outputs = {}, availability, code }: Partial<RunResult> & Pick<FailureDetails, 'code'> = {},
 ): Closing['ended'] {
   const measured = availability === undefined ? {} : { availability: asJson(availability) }
-  return { outcome, message, outputs, ...measured }
+  return { outcome, message, outputs, ...measured, ...(code && { code }) }
 }
 
 function endingWith(result: unknown): Closing['ended'] {
@@ -180,8 +180,11 @@ type Failure = NonNullable<HistoryEvent['workflowExecutionFailedEventAttributes'
 function endingAfter(failure: Failure): Closing['ended'] {
   const { type, details } = failure?.applicationFailureInfo ?? {}
   const outcome = type === 'RunAborted' ? 'aborted' : type === 'RunRolledBack' ? 'rolledBack' : 'failed'
-  const { availability }: FailureDetails = recordOf(firstOf(details))
-  return ending(outcome, failure?.message ?? '', availability === undefined ? {} : { availability })
+  const { availability, code }: FailureDetails = recordOf(firstOf(details))
+  return ending(outcome, failure?.message ?? '', {
+    ...(availability && { availability }),
+    ...(code && { code }),
+  })
 }
 
 /** Returns the last value that the run gave a memo field. */

@@ -99,7 +99,7 @@ export interface EventData {
   readonly 'action.done': { readonly output: Json } & Timed & Polled
   readonly 'action.failed': Failed & Timed & Polled
   readonly 'action.unknown': Failed & Timed & Polled
-  readonly 'action.refused': Failed & Timed & Polled & { readonly guard?: string }
+  readonly 'action.refused': Failed & Timed & Polled & { readonly code?: string; readonly guard?: string }
   readonly 'action.cancelled': Failed & Timed & Polled
   readonly 'guard.passed': { readonly asked: Json }
   readonly 'guard.overridden': {
@@ -204,6 +204,7 @@ export interface RunEnded {
   readonly startedMs: number
   readonly endedMs: number
   readonly availability?: Json
+  readonly code?: string
 }
 
 interface Timed {

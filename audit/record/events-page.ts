@@ -96,6 +96,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     data: {
       outcome: '`done`, `failed`, `aborted`, `rolledBack`, `cancelled`, `terminated`, `timedOut`, `planned`',
       message: 'the message shown to people; empty if the outcome is `done`',
+      code: 'the code of the refusal that ended the run, if one did',
       outputs: 'outputs of the runbook',
       startedMs: 'milliseconds since 1970',
       endedMs: 'milliseconds since 1970',
@@ -135,7 +136,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
   'action.unknown': { when: 'The action failed and may have taken effect.', data: attempt },
   'action.refused': {
     when: 'A guard or a check refused the action before it changed anything.',
-    data: { ...attempt, guard: 'the guard' },
+    data: { ...attempt, code: '[the code of the refusal](safety.md#refusal-codes)', guard: 'the guard' },
   },
   'action.cancelled': {
     when: 'The action was cancelled, or its worker was stopped and another one repeats it.',

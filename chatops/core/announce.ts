@@ -1,3 +1,4 @@
+import { isSchedule } from '../../dsl/policy/signed.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -94,5 +95,5 @@ async function isNews(
   if (runbook === incidentWorkflow)
     return run.ending?.phase !== 'done' || run.ending.result.outputs['repeats'] !== true
   if (run.thread !== undefined) return true
-  return !by.startsWith('schedule ') && (await files.programs()).get(runbook)?.effect !== 'read'
+  return !isSchedule(by) && (await files.programs()).get(runbook)?.effect !== 'read'
 }

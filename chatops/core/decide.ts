@@ -161,17 +161,17 @@ async function send(gateway: Gateway, caller: Caller, { run, decision, argument 
   const updateId = createHash('sha256').update(`${platform.name} ${event.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
   try {
-    const { message } = await decide(withIdentity(connection, account), run.id, decision, signed, {
+    const answer = await decide(withIdentity(connection, account), run.id, decision, signed, {
       sign: key,
       updateId,
     })
     metrics.decided(decision, 'accepted')
     // The question itself shows who clicked, except while more people are needed.
-    if (event.kind === 'text' || /more (person|people)/.test(message))
+    if (event.kind === 'text' || answer.missing !== undefined)
       await reply(
         gateway,
         event,
-        `${message.replace(/ What was asked: .*$/s, '')}${event.place.thread === undefined ? ` (${run.id})` : ''}`,
+        `${answer.brief ?? answer.message}${event.place.thread === undefined ? ` (${run.id})` : ''}`,
       )
   } catch (error) {
     if (!(error instanceof Rejected)) throw error

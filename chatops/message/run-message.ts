@@ -163,6 +163,7 @@ function stepLine(step: StepView, progress?: ActionProgress): Line {
 
 function progressNotes({
   text: note = '',
+  holds,
   done,
   total = 0,
   unit,
@@ -174,7 +175,7 @@ function progressNotes({
       ? ''
       : `${Math.min(100, Math.floor((100 * done) / total))} %, ${amount(done)} of ${amount(total)}`
   // The text of a gate counts seconds.
-  return [note.replace(/^holds for .*/, 'holds'), share, attempt > 1 ? `attempt ${attempt}` : '']
+  return [holds ? 'holds' : note, share, attempt > 1 ? `attempt ${attempt}` : '']
 }
 
 /** Why an open run does not proceed, and which guards are overridden. */

@@ -1,5 +1,14 @@
 import { resolve } from 'node:path'
-import { type Command, type Invocation, type Local, type LocalPlace, UsageError } from '../command.ts'
+import { NoSuchRun } from '../../client/errors.ts'
+import {
+  type Command,
+  type Invocation,
+  type Local,
+  type LocalPlace,
+  NoRecord,
+  NotOnRecord,
+  UsageError,
+} from '../command.ts'
 import { homeDirectory, readUp } from '../home.ts'
 import {
   flagsFor,
@@ -62,12 +71,12 @@ function chosenPlace(
 /** Tells a person who has looked in vain that this machine has runs of its own. */
 function withLocalRuns(error: unknown, environment: NodeJS.ProcessEnv): unknown {
   if (!(error instanceof Error)) return error
-  const isMissing = /^There is no (open run|run|record) ?\b/.test(error.message)
+  const isMissing = [NoSuchRun, NotOnRecord, NoRecord].some((kind) => error instanceof kind)
   if (error.name !== 'Unreachable' && !isMissing) return error
   const named = setting(environment, 'QUORATE_INVENTORY')
   // The record of another inventory has nothing about the named one.
   const isOther = ({ inventory }: LocalPlace) =>
-    error.message.startsWith('There is no record') && named !== undefined && inventory !== resolve(named)
+    error instanceof NoRecord && named !== undefined && inventory !== resolve(named)
   for (const place of localPlaces(environment)
     .filter((one) => !isOther(one))
     .slice(0, mostPlaces)) {

@@ -16,7 +16,7 @@ export async function checkKeys(
   // An agent may have the key of a host. The login shows that.
   const identities = new Set(Object.values(inventory?.hosts ?? {}).map(({ ssh }) => ssh.identity))
   const places = secretPlaces(environment, inventory, channels).filter(
-    (place) => !identities.has(place) || whyUnreadable(place) !== 'ENOENT',
+    (place) => !identities.has(place) || readError(place) !== 'ENOENT',
   )
   const findings = places.flatMap((place) => checkPlace(place, environment) ?? [])
   for (const { name, tls } of Object.values(inventory?.clusters ?? {}))
@@ -36,7 +36,7 @@ function checkPlace(place: string, environment: NodeJS.ProcessEnv): DoctorFindin
       ? undefined
       : problem(`The secret ${name} is not set.`, 'Set it for the worker, and for this command.')
   }
-  const code = whyUnreadable(place)
+  const code = readError(place)
   if (code !== undefined)
     return problem(
       `${place} cannot be read (${code}).`,
@@ -46,7 +46,7 @@ function checkPlace(place: string, environment: NodeJS.ProcessEnv): DoctorFindin
   return why === undefined ? undefined : warning(why, tooOpenRemedy)
 }
 
-function whyUnreadable(path: string): string | undefined {
+function readError(path: string): string | undefined {
   try {
     accessSync(path, constants.R_OK)
     return undefined

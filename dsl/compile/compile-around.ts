@@ -1,4 +1,4 @@
-import { leaveScope } from './absent.ts'
+import { leaveScope, mayBeMissing } from './absent.ts'
 import type { ActionSpec } from '../program/action-spec.ts'
 import type { BlockContext, TypeScope } from './compiler.ts'
 import type { Step } from '../program/program.ts'
@@ -17,7 +17,7 @@ interface Around {
 }
 
 /** The type of the variable `failure` in `rescue`. */
-const failure = objectType('failure', { message: text, step: text, summary: text, kind: text })
+const failure = objectType('failure', { message: text, step: text, summary: text, kind: text, code: text })
 
 export function compileAround(context: CompileContext, body: StepBody): Around {
   const { node, block, key, compileInner } = context
@@ -51,7 +51,7 @@ function withLocal(
   local: Readonly<Record<string, Type>>,
   reason: string,
 ): TypeScope {
-  const outer = leaveScope(scope, body.scope, (path) => `${path} may be missing: ${reason}.`)
+  const outer = leaveScope(scope, body.scope, mayBeMissing(reason))
   return { ...outer, locals: { ...outer.locals, ...local } }
 }
 

@@ -37,7 +37,8 @@ export function switchBody(context: CompileContext): StepBody {
     return { entry, key: own, ...compileInner(scope, entry.value, { ...block, prefix: `${own}/` }) }
   })
   const after = bodies.reduce(
-    (outer, inner) => leaveScope(outer, inner.scope, (path) => `${path} can be read only inside its case.`),
+    (outer, inner) =>
+      leaveScope(outer, inner.scope, (path) => ({ message: `${path} can be read only inside its case.` })),
     scope,
   )
   const rest = { scope: after, changes: bodies.some(({ changes }) => changes) }

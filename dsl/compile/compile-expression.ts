@@ -164,12 +164,7 @@ function explainFor({ ids }: Compiler, scope: TypeScope): Explain {
   return (owner, name) => {
     if (owner?.kind !== 'object' || (owner.name !== 'steps' && owner.name !== 'vars')) return undefined
     const absent = scope.absent[`${owner.name}.${name}`]
-    if (absent !== undefined)
-      return {
-        code: 'MAY_BE_ABSENT',
-        message: absent,
-        hint: absent.includes('may be missing') ? keepInVariable : undefined,
-      }
+    if (absent !== undefined) return { code: 'MAY_BE_ABSENT', ...absent }
     if (owner.name !== 'steps' || !ids.has(name)) return undefined
     const message = `The outputs of step "${name}" cannot be read here.`
     const hint =
@@ -177,5 +172,3 @@ function explainFor({ ids }: Compiler, scope: TypeScope): Explain {
     return { code: 'UNKNOWN_NAME', message, hint }
   }
 }
-
-const keepInVariable = 'Read it where the step surely ran, or "set" a variable before it and again beside it.'

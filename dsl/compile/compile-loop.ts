@@ -32,7 +32,9 @@ export function forEachBody(context: CompileContext, source: StepSource['forEach
     atOnce === undefined ? { ...context.block, prefix } : parallelBlock(context.block, scope, prefix)
   const item = list?.type.kind === 'list' ? list.type.of : dyn
   const { steps, changes, scope: inner } = compileRound(context, source.as, item, block)
-  const after = leaveScope(scope, inner, (path) => `${path} can be read only inside its forEach.`)
+  const after = leaveScope(scope, inner, (path) => ({
+    message: `${path} can be read only inside its forEach.`,
+  }))
   if (list === undefined) return { fields: undefined, scope: after, changes }
   const loop = { kind: 'forEach', forEach: list.expression, as: source.as, steps } as const
   if (batch === undefined) return { fields: { ...loop, ...parallelFields(atOnce) }, scope: after, changes }

@@ -1,4 +1,4 @@
-import { complain, type BlockContext, type TypeScope } from './compiler.ts'
+import { complain, type BlockContext, type Absence, type TypeScope } from './compiler.ts'
 import { withGiven } from './given-inputs.ts'
 import { listsIn, type StepBody, type CompileContext } from './step-site.ts'
 import { childOf, entriesOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
@@ -36,15 +36,16 @@ export const parallelBlock = (block: BlockContext, { vars }: TypeScope, prefix: 
 })
 
 /** The reasons why values cannot be read, as in `TypeScope.absent`. */
-type Absent = Record<string, string>
+type Absent = Record<string, Absence>
 
 /** The values that a branch gives, each with the reason why other branches cannot read it. */
 function givenBy(step: YamlNode): Absent {
   const id = stringIn(step, 'id')
   const variables = entriesOf(childOf(step, 'set')).map(({ key }) => `vars.${key}`)
   const reason = (path: string) => `${path} belongs to another branch, which runs at the same time.`
-  const own: Absent = Object.fromEntries(variables.map((path) => [path, reason(path)]))
-  if (id !== undefined) own[`steps.${id}`] = `${reason(`steps.${id}`)} Read it after the parallel step.`
+  const own: Absent = Object.fromEntries(variables.map((path) => [path, { message: reason(path) }]))
+  if (id !== undefined)
+    own[`steps.${id}`] = { message: `${reason(`steps.${id}`)} Read it after the parallel step.` }
   const inner = listsIn(step).flatMap(itemsOf)
   return Object.assign(own, ...inner.map(givenBy))
 }
@@ -53,7 +54,10 @@ function givenBy(step: YamlNode): Absent {
 function absentAfter(before: TypeScope, after: TypeScope, ofOthers: Absent): Absent {
   const stillAbsent = Object.entries(after.absent).filter(([path]) => ofOthers[path] === undefined)
   const variables = Object.keys(after.vars).filter((name) => !Object.hasOwn(before.vars, name))
-  const ended = variables.map((name) => [`vars.${name}`, `vars.${name} exists only inside its branch.`])
+  const ended = variables.map((name) => [
+    `vars.${name}`,
+    { message: `vars.${name} exists only inside its branch.` },
+  ])
   return Object.fromEntries([...stillAbsent, ...ended])
 }
 

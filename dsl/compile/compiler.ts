@@ -76,7 +76,7 @@ export interface TypeScope {
   /** Other variables: of loops, `gate`, `failure` and `outcome`. */
   readonly locals: Readonly<Record<string, Type>>
   /** Why a value cannot be read here, by path: `steps.ID` or `vars.NAME`. */
-  readonly absent: Readonly<Record<string, string>>
+  readonly absent: Readonly<Record<string, Absence>>
 }
 
 /** The context in which an expression is compiled. */
@@ -197,4 +197,10 @@ export function pin(
   { name, title, effect, subject, timeoutMs, retry }: ActionSpec,
 ): void {
   pinned.set(name, { name, title, effect, subject, timeoutMs, retry })
+}
+
+/** Why a value cannot be read, and what to do about it. */
+export interface Absence {
+  readonly message: string
+  readonly hint?: string
 }

@@ -23,7 +23,8 @@ export interface PollHandlers {
   readonly pause: (ms: number) => Promise<void>
   /** True if an error of `look` is temporary. */
   readonly passing: (error: unknown) => error is Error
-  readonly onProgress: (text: string) => void
+  /** `holds`: the condition is true, and the gate waits until it has been so for long enough. */
+  readonly onProgress: (text: string, holds: boolean) => void
   /** Creates the error for a timeout. */
   readonly closed: (message: string) => Error
 }
@@ -45,7 +46,7 @@ export async function poll(gate: PollCondition, handlers: PollHandlers): Promise
     heldSinceMs = seen.held ? (heldSinceMs ?? now()) : undefined
     const heldMs = Math.max(0, calledMs - (heldSinceMs ?? calledMs))
     if (seen.held && heldMs >= gate.stableMs) return seen.output
-    onProgress(seen.held ? `holds for ${elapsed(heldMs)} of ${elapsed(gate.stableMs)}` : seen.why)
+    onProgress(seen.held ? `holds for ${elapsed(heldMs)} of ${elapsed(gate.stableMs)}` : seen.why, seen.held)
     // If the gate's timeout aborted the last call, the response before it says more than the abort.
     const cutShort = !seen.held && seen.failed === true && now() + EARLY_MS >= endMs
     if (now() + gate.everyMs > endMs) throw closed(whyClosed(gate, cutShort ? (before ?? seen) : seen))

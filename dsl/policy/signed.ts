@@ -71,7 +71,9 @@ export interface SignedStart {
 
 export const scheduleRequester = ({ name, by }: SignedSchedule): string => `schedule ${name}, made by ${by}`
 
-export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
+export const isSchedule = (requester: string): boolean => requester.startsWith('schedule ')
+
+export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): Statement {
   const { id, kind, runbook, by, override = [], schedule } = start
   const { [runOptionsKey]: _options, ...inputs } = isJsonMap(start.inputs) ? start.inputs : {}
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }

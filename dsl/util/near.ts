@@ -11,15 +11,20 @@ export function didYouMean(wanted: string, candidates: Iterable<string>): string
   return `Did you mean ${near.map((name) => `"${name}"`).join(' or ')}?`
 }
 
-/** The closest names, else those that contain the word, else a list of all names. */
+/** `Did you mean "x"?` with the closest names, else with a few that contain the word. */
+export function similarTo(wanted: string, names: readonly string[]): string | undefined {
+  const alike = wanted.length < 4 ? [] : names.filter((name) => name.includes(wanted.toLowerCase()))
+  const few = alike.length > 0 && alike.length <= 4
+  return (
+    didYouMean(wanted, names) ??
+    (few ? `Did you mean ${alike.map((name) => `"${name}"`).join(' or ')}?` : undefined)
+  )
+}
+
+/** Similar names, else a list of all names. */
 export function suggest(wanted: string, candidates: Iterable<string>): string | undefined {
   const names = [...candidates]
-  const meant = didYouMean(wanted, names)
-  if (meant !== undefined) return meant
-  const alike = wanted.length < 4 ? [] : names.filter((name) => name.includes(wanted.toLowerCase()))
-  if (alike.length > 0 && alike.length <= 4)
-    return `Did you mean ${alike.map((name) => `"${name}"`).join(' or ')}?`
-  return names.length === 0 ? undefined : `Available: ${listed(names, 12)}.`
+  return similarTo(wanted, names) ?? (names.length === 0 ? undefined : `Available: ${listed(names, 12)}.`)
 }
 
 /** The end of a message about an unknown name: the closest name, else a list of all names. */

@@ -1,4 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common'
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import type { Attempt } from '../../activities/engine/execute/execute.ts'
 import type { RunAdmitted, RunBegan } from '../../audit/record/event.ts'
 import { permit, targetOf } from '../../dsl/policy/permit.ts'
@@ -232,7 +233,7 @@ export class Gate {
       message: mayPass ? `Not adopted, ${why}` : `The worker refused this activity: ${why}`,
       type: 'NotAdmitted',
       nonRetryable: !mayPass,
-      details: [{ kind: 'refused' }],
+      details: [{ kind: 'refused', code: 'not-admitted' satisfies RefusalCode }],
     })
   }
 }

@@ -6,7 +6,7 @@ import { readTextSync } from '../../activities/common/text-file.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { compileRunbook, runbookName } from '../../dsl/compile/compile.ts'
 import type { Library, RunbookText } from '../../dsl/compile/compiler.ts'
-import { suggest } from '../../dsl/util/near.ts'
+import { similarTo, suggest } from '../../dsl/util/near.ts'
 import { printProblems, problemLine } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Program } from '../../dsl/program/program.ts'
@@ -127,7 +127,7 @@ const maxWarnings = 20
 function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
   const names = sources.filter(isRunbook).map((source) => source.name)
   const hint = suggest(name, names) ?? 'This worker has no runbooks.'
-  const own = hint.startsWith('Did you mean')
+  const own = similarTo(name, names)
     ? ''
     : ' For your own runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
   return `There is no runbook "${name}". ${hint} \`quorate runbooks\` and the workflow quorate-START-HERE list all runbooks.${own}`

@@ -77,6 +77,6 @@ function outsideLock(
     const why =
       hosts.map((host) => whyNoHost(inventory, host)).find((one) => one !== undefined) ??
       whyOutsideLock({ name, effect: action.effect, with: given }, lock, inventory)
-    return why === undefined ? [] : [{ step, summary, optional, why }]
+    return why === undefined ? [] : [{ step, summary, optional, why, code: 'lock' }]
   })
 }

@@ -5,7 +5,7 @@ import type { Action } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { type Attempt, executeAction } from '../../activities/engine/execute/execute.ts'
-import { InputError } from '../../activities/common/failure.ts'
+import { InputError, refusalFields } from '../../activities/common/failure.ts'
 import { monitorCluster } from '../../activities/etcd/probe/monitor.ts'
 import type { Availability } from '../../views/availability.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
@@ -291,7 +291,7 @@ async function asInputFailure<Result>(work: () => Promise<Result>): Promise<Resu
       message: secrets.text(error.message),
       type: 'InputError',
       nonRetryable: true,
-      details: [{ kind: 'refused' }],
+      details: [{ kind: 'refused', ...refusalFields(error) }],
     })
   }
 }

@@ -4,7 +4,7 @@ import type { Effect, Json, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { RunLock } from '../../dsl/program/lock.ts'
 import type { LockHolder } from './lock.ts'
-import type { ActionCall, ActionRequest, FailureKind, UnmetPrecondition } from './ports.ts'
+import type { ActionCall, ActionRequest, StepProblem, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
@@ -63,7 +63,14 @@ export interface Plan {
 export type PlanVerdict =
   | { readonly kind: 'ready' }
   /** The run would fail because of this step, before it changes anything. Later steps may be missing in the plan. */
-  | { readonly kind: 'refused'; readonly step: string; readonly summary: string; readonly why: string }
+  | {
+      readonly kind: 'refused'
+      readonly step: string
+      readonly summary: string
+      readonly why: string
+      /** As in `StepProblem`. Missing if the step would fail and not be refused. */
+      readonly code?: string
+    }
 
 export interface PlannedApproval {
   readonly step: string
@@ -154,7 +161,7 @@ export interface Preview {
   readonly guard?:
     | { readonly passes: true }
     /** `byState`: the refusal follows from how the members are, which a change of a user may alter. */
-    | { readonly passes: false; readonly why: string; readonly byState?: true }
+    | { readonly passes: false; readonly why: string; readonly code?: string; readonly byState?: true }
   /** Set for a command, request or action of a user. The plan cannot predict what it does to the members. */
   readonly ofUser?: true
   /** The output of the action, if its effect is there already. */
@@ -163,7 +170,7 @@ export interface Preview {
   /** False if more changes follow that depend on the results of these. */
   readonly complete: boolean
   /** Set if the action's own checks would stop it now. */
-  readonly stopped?: { readonly kind: FailureKind; readonly message: string }
+  readonly stopped?: StepProblem
   /** The cluster after the action, if the action predicts it. */
   readonly model?: ClusterModel
   /** The cluster during the action, if the action takes a member out of service and nothing predicts what follows. */

@@ -176,10 +176,16 @@ export interface RunIdentity {
  */
 export type FailureKind = 'failed' | 'unknown' | 'refused'
 
-export interface Failure {
+/** Why a step does not succeed. */
+export interface StepProblem {
   readonly kind: FailureKind
   /** Says what happened, where, and what to do next. */
   readonly message: string
+  /** Names the reason of a refusal: its guard, its precondition, or a `RefusalCode`. */
+  readonly code?: string
+}
+
+export interface Failure extends StepProblem {
   readonly step: string
   readonly summary: string
   /** The engine's guard that refused the step. */
@@ -352,6 +358,8 @@ export interface UnmetPrecondition {
   readonly summary: string
   /** The reasons of all its preconditions that are false or unknown. */
   readonly why: string
+  /** The name of the one that decides. Missing only from older workers. */
+  readonly code?: string
   /** The run may do without the change. */
   readonly optional: boolean
 }

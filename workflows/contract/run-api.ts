@@ -80,6 +80,10 @@ export interface UpdateAnswer {
   readonly step?: string
   /** The number of the question that was answered. */
   readonly ask?: number
+  /** The message without the text of the question, if it has one. */
+  readonly brief?: string
+  /** The number of people who still have to approve, if any. */
+  readonly missing?: number
 }
 
 /** The decisions that are possible now, and why the others are not. */
@@ -284,6 +288,8 @@ export type EndType =
 export interface FailureDetails {
   /** The step that failed. */
   readonly step?: string
+  /** Set if that step was refused; see `StepProblem`. */
+  readonly code?: string
   /** Summaries of steps. Above 100, the last one of a list counts the rest. */
   readonly done?: readonly string[]
   readonly unsure?: readonly string[]

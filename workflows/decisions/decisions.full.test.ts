@@ -76,6 +76,8 @@ test('an approval by two people of a role, without the person who started the ru
   )
   expect(await decide(handle, 'approve', { by: 'grace', comment: 'fine' })).toEqual({
     message: 'Accepted: approve "approval"; 1 more person has to approve. What was asked: Lose it?',
+    brief: 'Accepted: approve "approval"; 1 more person has to approve.',
+    missing: 1,
     step: 'ok',
     ask: 1,
   })

@@ -341,7 +341,7 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
       const { failure, ask } = waiting
       const given = valueFor(waiting, value)
       return {
-        message: accepted(given === undefined ? kind : `answer “${given}” to`, waiting, missing),
+        ...accepted(given === undefined ? kind : `answer “${given}” to`, waiting, missing),
         step: failure.step,
         ...(ask !== undefined && { ask }),
       }
@@ -350,8 +350,9 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
 }
 
 /** Repeats the question, so that people see what they have answered. */
-function accepted(what: string, { failure, approval }: Waiting, missing: number): string {
+function accepted(what: string, { failure, approval }: Waiting, missing: number): UpdateAnswer {
   const more = missing === 1 ? '; 1 more person has to approve' : `; ${missing} more people have to approve`
   const question = approval ? ` What was asked: ${oneLine(approval.message.replaceAll('**', ''), 300)}` : ''
-  return `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.${question}`
+  const brief = `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.`
+  return { message: `${brief}${question}`, ...(approval && { brief }), ...(missing > 0 && { missing }) }
 }

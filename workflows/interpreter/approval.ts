@@ -13,7 +13,8 @@ import { answerText, checkChoices, longestAnswer } from '../../dsl/program/answe
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { checkValue } from '../../dsl/program/inputs.ts'
 import { escaped } from './escaped.ts'
-import { StepFailure } from './failure.ts'
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
+import { refused, StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'
 import { afterColon, shortened } from '../../dsl/util/text.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
@@ -78,16 +79,17 @@ export function expired(approval: Approval): StepFailure {
   const { given = [], people = 1, expiresAfterMs = 0 } = approval
   const within = `within ${durationText(expiresAfterMs)}`
   const { kind } = notAnswered(approval)
+  const details = { code: 'expired' satisfies RefusalCode }
   if (given.length === 0)
-    return new StepFailure(kind, `nobody ${participles[consentTo(approval)]} it ${within}`)
+    return new StepFailure(kind, `nobody ${participles[consentTo(approval)]} it ${within}`, details)
   const who = given.map(({ by }) => by).join(', ')
-  return new StepFailure(kind, `only ${who} approved it ${within}, and it takes ${people} people`)
+  return new StepFailure(kind, `only ${who} approved it ${within}, and it takes ${people} people`, details)
 }
 
 /** `rejected by ada: too late` */
 export function rejected({ manual }: Approval, { by, reason }: Decision): StepFailure {
   if (manual) return new StepFailure('unknown', `could not be done, says ${by}${afterColon(reason)}`)
-  return new StepFailure('refused', `rejected by ${by}${afterColon(reason)}`)
+  return refused('rejected', `rejected by ${by}${afterColon(reason)}`)
 }
 
 /** Joins the approvals of several people into one decision. */

@@ -3,7 +3,7 @@ import { selectableIn } from '../../dsl/inventory/inventory-facts.ts'
 import type { InputSpecs } from '../../dsl/program/input-names.ts'
 import { type CheckedInputs, checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { CallStep, Json, Template } from '../../dsl/program/program.ts'
-import { StepFailure } from './failure.ts'
+import { refused, StepFailure } from './failure.ts'
 import type { Scope } from './scope.ts'
 import type { StepContext } from './step-context.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -34,8 +34,8 @@ export function enteredCallee(step: CallStep, context: StepContext, locked: stri
   const checked = checkCallInputs(step.inputs, values, context.scope)
   if (!checked.ok) {
     const problems = inputProblemsText(checked.problems).replaceAll('\n', ' ')
-    throw new StepFailure(
-      'refused',
+    throw refused(
+      'invalid-input',
       `"${step.call}" did not start, because its inputs are invalid: ${problems}`,
     )
   }
@@ -97,5 +97,6 @@ function checkCluster({ call, cluster }: CallStep, callee: StepContext, locked: 
   throw new StepFailure(
     'refused',
     `"${call}" did not start: it would change the cluster ${JSON.stringify(changed)}, but this run holds ${held}. Start it as a run of its own.`,
+    { code: 'lock' },
   )
 }

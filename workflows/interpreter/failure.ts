@@ -1,23 +1,33 @@
 import type { Failure, FailureKind } from '../contract/ports.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+
+type RefusalDetails = Partial<Pick<StepFailure, 'code' | 'guard' | 'needs'>>
 
 /** A step failed. Thrown by `Ports.call`, and by everything that evaluates a part of a step. */
 export class StepFailure extends Error {
   override readonly name = 'StepFailure'
   readonly kind: FailureKind
+  /** See `StepProblem`. */
+  readonly code: string | undefined
   /** The engine's guard that refused the step. */
   readonly guard: string | undefined
   /** The harm for which the step lacks an approval. */
   readonly needs: Harm | undefined
 
-  constructor(kind: FailureKind, message: string, guard?: string, needs?: Harm) {
+  constructor(kind: FailureKind, message: string, { guard, code = guard, needs }: RefusalDetails = {}) {
     super(message)
     this.kind = kind
+    this.code = code
     this.guard = guard
     this.needs = needs
   }
 }
+
+/** The interpreter's own refusal of a step. */
+export const refused = (code: RefusalCode, message: string): StepFailure =>
+  new StepFailure('refused', message, { code })
 
 /** The run was asked to cancel. Thrown by every port that waits. */
 export class RunCancelled extends Error {
@@ -54,8 +64,12 @@ export class CallRestarted extends Error {
   }
 }
 
-export function failureOf({ kind, message, guard }: StepFailure, step: string, summary: string): Failure {
-  return { kind, message, step, summary, ...(guard !== undefined && { guard }) }
+export function failureOf(
+  { kind, message, code, guard }: StepFailure,
+  step: string,
+  summary: string,
+): Failure {
+  return { kind, message, step, summary, ...(code && { code }), ...(guard !== undefined && { guard }) }
 }
 
 /** Evaluates a part of a step. Every error becomes a `StepFailure`. */

@@ -20,9 +20,7 @@ class CheckedWorld extends ScriptedWorld {
     const request = { ...call, run: { id: 'r', key: 'k', runbook: 'b', hash: '', cluster: 'prod' } }
     await requireApproval({ action, prepared: action.prepare(call.with), request }).catch(
       (error: unknown) => {
-        throw error instanceof RefusedError
-          ? new StepFailure('refused', error.message, undefined, error.needs)
-          : error
+        throw error instanceof RefusedError ? new StepFailure('refused', error.message, error) : error
       },
     )
     return super.call(call)

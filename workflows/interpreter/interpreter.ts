@@ -2,7 +2,7 @@ import { render } from '../../dsl/expression/expression.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { Backward } from './backward.ts'
 import { isLeftOut } from './callee.ts'
-import { RunCancelled } from './failure.ts'
+import { failureOf, refused, RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
 import { tooLongAtStart } from './loop-limits.ts'
 import { Memory, nothingYet } from './memory.ts'
@@ -70,7 +70,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   if (tooLong) {
     const { path: step, why: message } = tooLong
     run.outline.mark(step, { status: 'failed', note: message })
-    const failure = { kind: 'refused', step, summary: run.outline.summary(step), message } as const
+    const failure = failureOf(refused('too-large', message), step, run.outline.summary(step))
     return { kind: 'failed', failure, tally: forward.tally() }
   }
   try {

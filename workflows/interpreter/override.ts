@@ -72,7 +72,7 @@ async function approvedOverride(
     .catch((error: unknown) => {
       if (!(error instanceof StepFailure)) throw error
       const message = `${refusal} The override of the guard "${guard}" was not approved: ${error.message}.`
-      throw new StepFailure('refused', message, guard)
+      throw new StepFailure('refused', message, { guard })
     })
   const override = { guard, by, comment, reason }
   const { step: path, summary } = call

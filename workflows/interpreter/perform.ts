@@ -13,7 +13,7 @@ import type {
 } from '../../dsl/program/program.ts'
 import { approvalOf } from './approval.ts'
 import { isEffect } from './effect.ts'
-import { orStepFailure, StepFailure } from './failure.ts'
+import { orStepFailure, refused, StepFailure } from './failure.ts'
 import { callWithOverrides } from './override.ts'
 import type { StepContext } from './step-context.ts'
 import { getApproval } from './harm-approval.ts'
@@ -86,7 +86,11 @@ export class Performer {
       return await this.#call(step, context, call, step.retry ?? once)
     } catch (error) {
       if (!(error instanceof StepFailure) || !step.else) throw error
-      throw new StepFailure(error.kind, `${renderText(step.else, context.scope.values())} (${error.message})`)
+      throw new StepFailure(
+        error.kind,
+        `${renderText(step.else, context.scope.values())} (${error.message})`,
+        { code: error.code },
+      )
     }
   }
 
@@ -148,13 +152,13 @@ function rendered(templates: Readonly<Record<string, Template>>, { scope }: Step
 
 function withoutProblems(step: UsesStep, { scope }: StepContext, output: Json): Json {
   const message = problemsText(step, output, scope.values())
-  if (message !== undefined) throw new StepFailure('refused', message)
+  if (message !== undefined) throw refused('problems', message)
   return output
 }
 
 function assertAll(step: AssertStep, { scope }: StepContext): Json {
   const broken = step.assert.find(({ that }) => !orStepFailure(() => holds(that, scope.values())))
-  if (broken) throw new StepFailure('refused', renderText(broken.else, scope.values()))
+  if (broken) throw refused('assertion', renderText(broken.else, scope.values()))
   return null
 }
 

@@ -173,12 +173,12 @@ test('a plan has the verdict of the preflight, and warns of optional changes', a
       preview: async () => ({ changes: [], complete: true }),
       preflight: async (ended) => (
         (known = ended),
-        [unmet('b', 'lb is silent.', true), unmet('d', 'h1 is full.')]
+        [unmet('b', 'lb is silent.', true), { ...unmet('d', 'h1 is full.'), code: 'room' }]
       ),
       report: () => undefined,
     },
   })
   expect(known).toEqual({ a: { status: 'done', output: { n: 1 } } })
-  expect(plan.verdict).toEqual({ kind: 'refused', step: 'd', summary: 'd', why: 'h1 is full.' })
+  expect(plan.verdict).toEqual({ kind: 'refused', code: 'room', step: 'd', summary: 'd', why: 'h1 is full.' })
   expect(plan.open).toEqual(['Whether “b” can be done then: lb is silent.'])
 })

@@ -31,7 +31,13 @@ export async function checkPreconditions(run: Run, step: Step): Promise<Failure 
   }
   const message = refusalText(first, others)
   outline.mark(first.step, { status: 'failed', note: message })
-  return { kind: 'refused', step: first.step, summary: first.summary, message }
+  return {
+    kind: 'refused',
+    step: first.step,
+    summary: first.summary,
+    message,
+    ...(first.code && { code: first.code }),
+  }
 }
 
 interface Reason {

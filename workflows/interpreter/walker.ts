@@ -10,6 +10,7 @@ import {
   orStepFailure,
   RescueNeeded,
   RunCancelled,
+  refused,
   StepFailure,
 } from './failure.ts'
 import { isNotConfigured } from './effect.ts'
@@ -281,7 +282,7 @@ export class Walker {
         const items = orStepFailure(() => itemsOf(step, context.scope.values()))
         orStepFailure(() => mostAtOnce(step, context.scope.values()))
         const tooLong = this.#run.ports.unlimited ? undefined : whyTooLong(step, items, context)
-        if (tooLong !== undefined) throw new StepFailure('refused', tooLong)
+        if (tooLong !== undefined) throw refused('too-large', tooLong)
         // Iterations that run at the same time do not see each other's variables.
         const scopeOf = () => (step.maxParallel === undefined ? context.scope : context.scope.copy())
         const all = iterations(items, step, context, scopeOf)
@@ -447,10 +448,10 @@ function outcomeOf(error: unknown): Json {
 }
 
 function rescueContext({ onFailure }: Step, context: StepContext, failure: Failure): StepContext {
-  const { message, step, summary, kind } = failure
+  const { message, step, summary, kind, code = '' } = failure
   return {
     ...partContext('rescue', context),
-    scope: context.scope.with('failure', { message, step, summary, kind }),
+    scope: context.scope.with('failure', { message, step, summary, kind, code }),
     rescuing: { onFailure, failure },
   }
 }

@@ -86,7 +86,9 @@ export class PlanChanges {
 const targets: ReadonlySet<string> = new Set(['cluster', 'member', 'host', 'hosts', 'from', 'to'])
 
 const refusalOf = ({ guard, stopped }: Preview): Preview['stopped'] =>
-  guard?.passes === false ? { kind: 'refused', message: guard.why } : stopped
+  guard?.passes === false
+    ? { kind: 'refused', message: guard.why, ...(guard.code && { code: guard.code }) }
+    : stopped
 
 const shown = ({
   model: _model,

@@ -83,14 +83,19 @@ export class PlanLines {
   addFailing(
     step: Step,
     here: PlanContext,
-    { kind, message }: { readonly kind: FailureKind | 'wrong'; readonly message: string },
+    {
+      kind,
+      message,
+      code,
+    }: { readonly kind: FailureKind | 'wrong'; readonly message: string; readonly code?: string | undefined },
     details: Partial<Details> = {},
     certain = this.isCertain(here),
   ): void {
     const summary = this.summary(step, here)
     const ends = certain && step.onFailure !== 'continue' && !here.rescued
     this.add(step, here, { ...details, ...markOf(ends ? undefined : this.doubt), said: message })
-    if (ends) throw new WouldEnd({ kind: 'refused', step: here.path, summary, why: message })
+    if (ends)
+      throw new WouldEnd({ kind: 'refused', step: here.path, summary, why: message, ...(code && { code }) })
     this.setUnknown(step, here, `“${summary}” does not succeed as things are now`)
     if (step.onFailure === 'continue' || kind === 'unknown') return
     this.notes.leaveOpen(

@@ -9,7 +9,7 @@ import type {
   Step,
   UsesStep,
 } from '../../dsl/program/program.ts'
-import { StepFailure } from '../interpreter/failure.ts'
+import { refused, StepFailure } from '../interpreter/failure.ts'
 import {
   certaintyOf,
   conditionOf,
@@ -50,12 +50,10 @@ export class PlanSteps {
     if ('failure' in answer) return this.#lines.addFailing(step, here, answer.failure, { with: input.value })
     const message = problemsText(step, answer.output, knownValues(here))
     if (message !== undefined)
-      return this.#lines.addFailing(
-        step,
-        here,
-        { kind: 'refused', message },
-        { ...details, with: input.value },
-      )
+      return this.#lines.addFailing(step, here, refused('problems', message), {
+        ...details,
+        with: input.value,
+      })
     const doubt = doubtOf(input) ?? this.#lines.doubt
     this.#lines.setOutput(step, here, answer.output, doubt)
     this.#lines.add(step, here, {
@@ -119,7 +117,7 @@ export class PlanSteps {
     }
     const message = ('message' in broken ? broken.message : undefined) ?? broken.source
     const isCertain = broken.certainty === 'sure' && this.#lines.isCertain(here)
-    this.#lines.addFailing(step, here, { kind: 'refused', message }, { asserts }, isCertain)
+    this.#lines.addFailing(step, here, refused('assertion', message), { asserts }, isCertain)
   }
 
   set(step: SetStep, here: PlanContext): void {

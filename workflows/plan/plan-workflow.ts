@@ -151,7 +151,7 @@ async function planned(
     madeMs,
     durations,
     ...made,
-    ...(refusal && { verdict: { kind: 'refused', ...refusal } }),
+    ...(refusal && { verdict: { kind: 'refused', code: 'invalid-input', ...refusal } }),
     ...(lock && { lock }),
     ...(warnings.length > 0 && { warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),

@@ -1,7 +1,7 @@
 import { holds } from '../../dsl/expression/expression.ts'
 import type { CallStep, EndStep, ForEachStep, Step } from '../../dsl/program/program.ts'
 import { checkCallInputs, enteredCallee, foreseenCallee, outputsOf } from '../interpreter/callee.ts'
-import { StepFailure } from '../interpreter/failure.ts'
+import { refused, StepFailure } from '../interpreter/failure.ts'
 import {
   contextOf,
   itemsOf,
@@ -53,7 +53,13 @@ export async function makePlan(start: PlanStart): Promise<Planned> {
     ...planned,
     open: [...planned.open, ...warnings],
     ...(first && {
-      verdict: { kind: 'refused', step: first.step, summary: first.summary, why: refusalText(first, others) },
+      verdict: {
+        kind: 'refused',
+        step: first.step,
+        summary: first.summary,
+        why: refusalText(first, others),
+        ...(first.code && { code: first.code }),
+      },
     }),
   }
 }
@@ -80,7 +86,10 @@ export class Planner {
     if (tooLong) {
       const { step, path, why } = tooLong
       const summary = summaryOf(step, program.actions, root.scope.values())
-      return { verdict: { kind: 'refused', step: path, summary, why }, ...this.notes.all() }
+      return {
+        verdict: { kind: 'refused', code: 'too-large', step: path, summary, why },
+        ...this.notes.all(),
+      }
     }
     let verdict: PlanVerdict = { kind: 'ready' }
     try {
@@ -238,7 +247,7 @@ export class Planner {
     if (items.kind === 'wrong') return this.#lines.addFailing(step, here, items)
     const message =
       this.#start.longLoops && items.kind === 'value' ? whyTooLong(step, items.value, here) : undefined
-    if (message !== undefined) return this.#lines.addFailing(step, here, { kind: 'refused', message })
+    if (message !== undefined) return this.#lines.addFailing(step, here, refused('too-large', message))
     const { doubts } = here
     const outer = doubts.get(step.as)
     doubts.set(step.as, doubtOf(items))
@@ -340,7 +349,7 @@ function knownInputs(
   const specs = Object.entries(inputs).filter(([name]) => !missing.includes(name))
   const checked = checkCallInputs(Object.fromEntries(specs), known, scope)
   if (checked.ok) return checked.value
-  throw new StepFailure('refused', checked.problems.map(({ message }) => message).join('; '))
+  throw refused('invalid-input', checked.problems.map(({ message }) => message).join('; '))
 }
 
 /** A step and the steps in it, except those of called runbooks. */

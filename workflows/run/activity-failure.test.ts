@@ -34,3 +34,12 @@ test.each([
   expect(stepFailure(of(cause), true).kind).toBe(read)
   expect(stepFailure(of(cause), true).message).toContain(message)
 })
+
+test.each([
+  [{ kind: 'refused', code: 'job-storable' }, 'job-storable'],
+  // An older worker names only the guard.
+  [{ kind: 'refused', guard: 'quorum' }, 'quorum'],
+  [{ kind: 'failed' }, undefined],
+])('the details %j have the code %s', (details, code) => {
+  expect(stepFailure(of(application('RefusedError', [details])), false).code).toBe(code)
+})

@@ -8,8 +8,8 @@ import type { FailureKind } from '../contract/ports.ts'
 export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFailure {
   const kind = isRead ? 'failed' : 'unknown'
   if (cause instanceof ApplicationFailure) {
-    const { kind: reportedKind = kind, guard } = reported(cause)
-    return new StepFailure(reportedKind, cause.message, guard, harmIn(recordOf(cause.details?.[0])['needs']))
+    const { kind: reportedKind = kind, ...details } = reported(cause)
+    return new StepFailure(reportedKind, cause.message, details)
   }
   if (cause instanceof TimeoutFailure) {
     return new StepFailure(
@@ -27,9 +27,14 @@ const kinds: Readonly<Record<string, FailureKind>> = {
   UnknownOutcomeError: 'unknown',
 }
 
-/** The kind of a failure and the guard that refused, as far as the action reports them. */
+/** The kind of a failure and the reason of a refusal, as far as the action reports them. */
 function reported({ details, type }: ApplicationFailure) {
-  const { kind, guard } = recordOf(details?.[0])
+  const { kind, code, guard, needs } = recordOf(details?.[0])
   const isKind = kind === 'failed' || kind === 'unknown' || kind === 'refused'
-  return { kind: isKind ? kind : kinds[type ?? ''], guard: typeof guard === 'string' ? guard : undefined }
+  return {
+    kind: isKind ? kind : kinds[type ?? ''],
+    code: typeof code === 'string' ? code : undefined,
+    guard: typeof guard === 'string' ? guard : undefined,
+    needs: harmIn(needs),
+  }
 }

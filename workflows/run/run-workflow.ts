@@ -130,7 +130,7 @@ async function confirmed(session: RunSession, request: Carried): Promise<Carried
 
 const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, { kind: 'done' }> => ({
   kind: 'failed',
-  failure: { kind: 'refused', step, summary, message: why },
+  failure: { kind: 'refused', code: 'invalid-input', step, summary, message: why },
   tally: { done: [], unsure: [], undone: [] },
 })
 
@@ -311,6 +311,7 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
   const { availability } = session
   return failure(endTypes[end.kind], outcome, {
     step: end.failure.step,
+    ...(end.failure.code && { code: end.failure.code }),
     done: fewNames(end.tally.done),
     unsure: fewNames(end.tally.unsure),
     undone: fewNames(end.tally.undone),

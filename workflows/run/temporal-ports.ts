@@ -10,7 +10,7 @@ import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { stepFailure } from './activity-failure.ts'
-import { RunCancelled, StepFailure } from '../interpreter/failure.ts'
+import { RunCancelled, refused } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
 import type { NotifyRequest } from '../contract/notices.ts'
@@ -196,7 +196,7 @@ export class TemporalPorts implements Ports {
       const reached = this.mustContinueAsNew() ? state() : undefined
       this.#stays ||= reached !== undefined && !this.#options.canContinueAsNew(reached)
       if (this.#stays && before === 'step' && historyIsFull() && !state().rollback)
-        throw new StepFailure('refused', noRoom)
+        throw refused('too-large', noRoom)
       if (beside || reached === undefined || this.#stays) return
       await condition(() => allHandlersFinished() && session.settled)
       if (!session.paused && !session.cancelRequested) await continueAsNew(reached)

@@ -143,6 +143,7 @@ async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<re
   if (isAllowed) return usable
   throw new RefusedError(
     `This worker sends no requests to ${name} (${found.map(({ address }) => address).join(', ') || 'address unknown'}). Allow it in QUORATE_HTTP if that is meant.`,
+    { code: 'http-not-allowed' },
   )
 }
 

@@ -87,6 +87,8 @@ export interface SharedEdit {
 
 export interface Progress {
   readonly text: string
+  /** Set while the condition of a gate is true. */
+  readonly holds?: true
   readonly done?: number
   readonly total?: number
   readonly unit?: 'bytes' | 'members' | 'entries'

@@ -27,7 +27,7 @@ export function pollGate(gate: GateCall, { look, signal, onProgress }: Polling):
     },
     now: () => Date.now(),
     passing,
-    onProgress: (text) => onProgress({ text, ...latest }),
+    onProgress: (text, holds) => onProgress({ text, ...(holds && { holds }), ...latest }),
     closed: (message) => new ActionError(message),
     pause: async (ms) => {
       await sleep(ms, undefined, { signal }).catch(() => undefined)

@@ -1,3 +1,4 @@
+import { allOf } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { ActionContext, PreparedAction } from './action.ts'
 
@@ -7,15 +8,9 @@ export async function requirePreconditions(
   context: ActionContext,
 ): Promise<void> {
   const checked = await Promise.allSettled(
-    preconditions.map(async ({ name, check }) => ({ name, answer: await check(context) })),
+    preconditions.map(async ({ name, check }) => ({ ...(await check(context)), code: name })),
   )
-  const unmet = checked.flatMap((one) =>
-    one.status === 'fulfilled' && one.value.answer.is !== 'yes'
-      ? [{ name: one.value.name, why: one.value.answer.why }]
-      : [],
-  )
-  const [first] = unmet
-  if (first)
-    throw new RefusedError([...new Set(unmet.map(({ why }) => why))].join(' '), { precondition: first.name })
+  const answer = allOf(checked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])))
+  if (answer.is !== 'yes') throw new RefusedError(answer.why, { precondition: answer.code ?? '' })
   for (const one of checked) if (one.status === 'rejected') throw one.reason
 }

@@ -29,6 +29,7 @@ export async function requireApproval(
   if (!needs || !approvals || !isAtLeast(needs.kind, approvals.from)) return
   if (approvals.given.some((approved) => covers(approved, needs))) return
   throw new RefusedError(`${call.action.name} needs an approval of ${harmText(needs)}. Nothing was done.`, {
+    code: 'approval-missing',
     needs,
   })
 }

@@ -7,6 +7,8 @@ import { type Action, type ActionContext, defineAction } from '../action/action.
 import type { Environment } from '../action/environment.ts'
 import { createEnvironment } from '../../environment.ts'
 import { type Attempt, executeAction } from './execute.ts'
+import { ApplicationFailure } from '@temporalio/common'
+import { recordOf } from '../../../dsl/util/json.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
 
@@ -92,7 +94,9 @@ test.each<[Effect, 'done' | 'refused']>([
   const outcome = await perform(action, {}, { quorum: 'lost' }).then(
     () => 'done',
     (error: unknown) =>
-      error instanceof Error && /the run holds no lock/.test(error.message) ? 'refused' : error,
+      error instanceof ApplicationFailure && recordOf(error.details?.[0])['code'] === 'lock'
+        ? 'refused'
+        : error,
   )
   expect([outcome, done]).toEqual([expected, expected === 'done' ? 1 : 0])
 })
@@ -129,7 +133,13 @@ test('an action does not run if its probe finds the effect', async () => {
 
 test.each<[string, Action, string, string, RegExp]>([
   ['an invalid input', throwing(new InputError('no host x')), 'InputError', 'refused', /no host x/],
-  ['a refusal', throwing(new RefusedError('not now')), 'RefusedError', 'refused', /not now/],
+  [
+    'a refusal',
+    throwing(new RefusedError('not now', { precondition: 'now' })),
+    'RefusedError',
+    'refused',
+    /not now/,
+  ],
   ['a failure', throwing(new ActionError('broke')), 'ActionError', 'failed', /broke/],
   ['an unknown outcome', throwing(new UnknownOutcomeError('cut')), 'UnknownOutcomeError', 'unknown', /cut/],
   [

@@ -14,7 +14,13 @@ import { runProgram } from '../../common/run-program.ts'
 import { asJson } from '../../common/as-json.ts'
 import type { Environment } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
-import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import {
+  ActionError,
+  InputError,
+  RefusedError,
+  refusalFields,
+  UnknownOutcomeError,
+} from '../../common/failure.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
 import { atAddress } from '../../host/ssh/hosts.ts'
@@ -86,7 +92,7 @@ export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknow
     details: [
       {
         kind: kinds[known.name],
-        ...(known instanceof RefusedError && known.guard !== undefined && { guard: known.guard }),
+        ...refusalFields(known),
         ...(known instanceof RefusedError && known.needs && { needs: known.needs }),
       },
     ],

@@ -45,7 +45,8 @@ export async function findUnmetPreconditions(
     for (const [index, change] of left) {
       const answer = await checkChange(change, earlier(index), checking)
       const { step, summary, optional } = change
-      if (answer.is !== 'yes') unmet[index] = { step, summary, optional, why: answer.why }
+      if (answer.is !== 'yes')
+        unmet[index] = { step, summary, optional, why: answer.why, ...(answer.code && { code: answer.code }) }
     }
   }
   await Promise.all(Array.from({ length: changesAtOnce }, work))
@@ -60,14 +61,15 @@ async function checkChange(
   const { catalogue, answers } = checking
   const action = catalogue.get(change.action ?? '')
   if (action === undefined) return yes
-  const ask = (spec: PreconditionSpec): Promise<Answer> => {
+  const ask = async (spec: PreconditionSpec): Promise<Answer> => {
     const input = spec.inputs.map((field) => change.with[field] ?? null)
     const key = `${action.name} ${spec.name} ${change.quorum} ${canonicalText(input)}`
     const check = async (context: ActionContext) =>
       (await action.bindPrecondition?.(spec.name, change.with)?.check(context)) ?? yes
     const answer = answers.get(key) ?? answerOf(action, change, checking, check)
     answers.set(key, answer)
-    return answer
+    const known = await answer
+    return known.is === 'yes' ? known : { ...known, code: spec.name }
   }
   const answer = allOf(await Promise.all(checkableNow(change, earlier, catalogue).map(ask)))
   if (answer.is === 'yes' || change.unknown.length > 0 || isTouchedBy(earlier, change)) return answer

@@ -4,7 +4,7 @@ import type { Json } from '../../../dsl/program/program.ts'
 import { overrideRisk } from '../../../dsl/policy/guards.ts'
 import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
-import type { FailureKind } from '../../../workflows/contract/ports.ts'
+import type { StepProblem } from '../../../workflows/contract/ports.ts'
 import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
@@ -12,7 +12,7 @@ import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
 import { runGuards, harms } from './guards.ts'
 import { withGuardedCluster } from './run-lock.ts'
-import { ActionError, RefusedError } from '../../common/failure.ts'
+import { ActionError, refusalFields } from '../../common/failure.ts'
 import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
 import { createReadingContext } from './reading-context.ts'
 
@@ -159,9 +159,10 @@ async function askGuard({ action, prepared, context, environment }: Previewing):
     await runGuards(action, prepared, context, environment)
     return { passes: true }
   } catch (error) {
-    const guard = error instanceof RefusedError ? (error.guard ?? '') : ''
+    const { guard = '', code } = refusalFields(error)
     const byState = guard === 'living' || overrideRisk(guard) !== undefined
-    return { passes: false, why: stopped(action, error).message, ...(byState && { byState }) }
+    const why = stopped(action, error).message
+    return { passes: false, why, ...(code && { code }), ...(byState && { byState }) }
   }
 }
 
@@ -214,7 +215,8 @@ async function runUntilKnown(
 const afterFirstMs = 1500
 const longestMs = 15_000
 
-function stopped({ name }: Action, error: unknown): { readonly kind: FailureKind; readonly message: string } {
+function stopped({ name }: Action, error: unknown): StepProblem {
   const known = classifyError({ name, effect: 'read' }, error)
-  return { kind: kinds[known.name], message: known.message }
+  const { code } = refusalFields(known)
+  return { kind: kinds[known.name], message: known.message, ...(code && { code }) }
 }

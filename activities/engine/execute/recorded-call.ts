@@ -4,7 +4,7 @@ import type { Json } from '../../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
-import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { ActionError, refusalFields, UnknownOutcomeError } from '../../common/failure.ts'
 import { whyOf } from '../action/record-error.ts'
 import { type Recorded, createRecorder } from './recorder.ts'
 import type { RecordEntry, Recorder } from '../action/record.ts'
@@ -92,8 +92,8 @@ export function recordedCall(call: Call): RecordedCall {
       // `ended` has already tried to record the end, and this is its error.
       if (finished) return error
       await outcomesOfCommands()
-      const guard = error instanceof RefusedError && error.guard !== undefined ? { guard: error.guard } : {}
-      const why = await finish(entry(`action.${kind}`, { message: error.message, ...took(), ...guard }))
+      const data = { message: error.message, ...took(), ...refusalFields(error) }
+      const why = await finish(entry(`action.${kind}`, data))
       if (why !== undefined && !record.stopped) error.message += ` This could not be recorded: ${whyOf(why)}.`
       return error
     },

@@ -93,6 +93,7 @@ export async function requirePoint(
     : ''
   throw new RefusedError(
     [`${cluster.name} has no sound backup${target === latest ? '' : what}.`, ...passed].join(' '),
+    { code: 'no-backup' },
   )
 }
 
@@ -101,5 +102,6 @@ function judged(found: FoundPoint, target: PointTarget): FoundPoint {
   if (target === latest || (!isShort && [Infinity, point.revision].includes(target.revision))) return found
   throw new RefusedError(
     `The backups do not have that state. The nearest before it: ${point.text} For that one, name the revision ${point.revision}.`,
+    { code: 'state-unavailable' },
   )
 }

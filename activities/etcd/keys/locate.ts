@@ -48,6 +48,7 @@ export const keysLocate = defineAction({
     if (asked.revision > now.revision)
       throw new RefusedError(
         `${asked.cluster} is at the revision ${now.revision}, so it never had ${asked.revision}.`,
+        { code: 'state-unavailable' },
       )
     if (asked.revision > 0 && (await hasRevision(keyspace, asked.revision)))
       return inHistory(asked.revision, '')
@@ -95,6 +96,7 @@ async function beforeDeletion(
   if (found > 0 && (await hasRevision(endpoint.keyspace(context.signal), found))) return found
   throw new RefusedError(
     `The history of the cluster has no state before a deletion of ${text}. Name a time, so that the backups are used.`,
+    { code: 'state-unavailable' },
   )
 }
 

@@ -102,6 +102,7 @@ export const recoverPlan = defineAction({
     if (open.length > 0) {
       throw new RefusedError(
         `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make certain that etcd never starts there again with its data and name it under acknowledgeUnreachable.`,
+        { code: 'host-unreachable' },
       )
     }
     const { seats, left } = placeMembers(cluster, unreachable)
@@ -114,7 +115,10 @@ export const recoverPlan = defineAction({
       answering,
       ...source,
     })
-    if (answer.is !== 'yes') throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`)
+    if (answer.is !== 'yes')
+      throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`, {
+        code: 'restore-impossible',
+      })
     const peers = await Promise.all(
       seats.map(
         async ({ member, host, model }) =>

@@ -175,6 +175,7 @@ function loginError(hosts: Inventory['hosts'], host: Host, { code, said }: Maste
   if (said.includes('Host key verification failed'))
     return new RefusedError(
       `${shown} shows a key that ssh does not trust. ${quoted} Run ${line}, and compare the fingerprint with the one on the host itself.`,
+      { code: 'host-key-untrusted' },
     )
   const advice = `Try ${line} as the worker's user. It has to log in without a question.`
   if (/Permission denied \(|Too many authentication failures/.test(said))

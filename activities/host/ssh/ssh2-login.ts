@@ -204,7 +204,7 @@ export class UnknownHostKeyError extends RefusedError {
   readonly key: Buffer
 
   constructor(message: string, host: Host, key: Buffer) {
-    super(message)
+    super(message, { code: 'host-key-untrusted' })
     this.host = host
     this.key = key
   }
@@ -237,6 +237,7 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
     case 'revoked':
       return new RefusedError(
         `${shown}, which ${file}:${verdict.line} marks as revoked. Do not use this host.`,
+        { code: 'host-key-untrusted' },
       )
     case 'changed': {
       const expected = verdict.expected
@@ -245,6 +246,7 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
       return new RefusedError(
         `${shown}, but ${file} expects ${expected}. Either the host was reinstalled, or somebody intercepts the ` +
           'connection. Check the fingerprint on the host itself before you change that file.',
+        { code: 'host-key-untrusted' },
       )
     }
   }

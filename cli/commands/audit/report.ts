@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Report } from '../../../audit/report/model.ts'
-import { type Command, type Invocation, unknownName, UsageError } from '../../command.ts'
+import { type Command, type Invocation, unknownName, NotOnRecord, UsageError } from '../../command.ts'
 import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
 import { trustFlags, trustOf } from './verify.ts'
 
@@ -75,7 +75,7 @@ async function written(
     verification,
     limits: format === 'json' ? everything : readable,
   })
-  if (read === undefined) throw new UsageError(`There is no run ${run} on record.`)
+  if (read === undefined) throw new NotOnRecord(`There is no run ${run} on record.`)
   const text = await formatReport(format, read, flags.on('full'))
   if (out === undefined) terminal.out(text.trimEnd())
   else {

@@ -45,6 +45,7 @@ async function converse(
   const { positionals: words, terminal } = invocation
   const { MatrixClient } = await import('../../../chatops/matrix/client.ts')
   const { retryWhileUnavailable } = await import('../../../chatops/core/retry.ts')
+  const { answerInThread } = await import('../../../chatops/core/inputs.ts')
   const client = new MatrixClient({ server, token })
   const state = { thread: undefined as string | undefined, awaitedUntilMs: 0, typing: true }
   const see = (event: MatrixEvent, shows: boolean): void => {
@@ -56,7 +57,7 @@ async function converse(
     state.awaitedUntilMs = 0
     // The bot expects an input in the thread of its question.
     if (content['m.new_content'] === undefined)
-      state.thread = body.includes('Answer in this thread')
+      state.thread = body.includes(answerInThread)
         ? (content['m.relates_to'].event_id ?? event.event_id)
         : undefined
   }
