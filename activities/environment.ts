@@ -25,7 +25,13 @@ export interface EnvironmentOptions {
 
 /** Inventories that reach their hosts in the same way share their connections. */
 const poolKeyOf = cached((hosts: Inventory['hosts']): string => {
-  const logins = Object.values(hosts).map(({ name, address, ssh, workDir }) => [name, address, ssh, workDir])
+  const logins = Object.values(hosts).map(({ name, address, ssh, workDir, timeouts }) => [
+    name,
+    address,
+    ssh,
+    workDir,
+    timeouts,
+  ])
   return createHash('sha256').update(JSON.stringify(logins)).digest('hex')
 })
 

@@ -21,6 +21,7 @@ import {
   type OpenSshSettings,
   type SshSettings,
 } from './inventory.ts'
+import { timeoutsFrom } from './timeouts.ts'
 import { mapValues } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { sortProblems } from '../yaml/source.ts'
@@ -76,12 +77,32 @@ type Resolve = (path: string) => string
 
 function inventoryFrom(file: string, source: InventorySource, directories: Directories): Inventory {
   const resolve: Resolve = (path) => absolutePath(path, directories)
+  const timed = Object.values(source.clusters).filter(({ timeouts }) => timeouts)
+  const clustersOf = (host: string) => timed.filter((cluster) => hostsIn(cluster).includes(host))
   return {
     file,
-    hosts: mapValues(source.hosts, (host, name) => hostFrom(source, name, host, resolve)),
+    hosts: mapValues(source.hosts, (host, name) => ({
+      ...hostFrom(source, name, host, resolve),
+      ...withTimeouts(source, clustersOf(name)),
+    })),
     ...(Object.keys(source.groups).length > 0 && { groups: source.groups }),
     clusters: mapValues(source.clusters, (cluster, name) => clusterFrom(source, name, cluster, resolve)),
   }
+}
+
+const hostsIn = ({ members, spares, leftOut }: ClusterSource) => [
+  ...Object.values(members),
+  ...spares,
+  ...leftOut,
+]
+
+function withTimeouts(
+  { defaults }: InventorySource,
+  clusters: readonly ClusterSource[],
+): Pick<Host, 'timeouts'> {
+  const own = clusters.map(({ timeouts }) => ({ ...defaults.timeouts, ...timeouts }))
+  const timeouts = timeoutsFrom(own.length > 0 ? own : [defaults.timeouts ?? {}])
+  return timeouts ? { timeouts } : {}
 }
 
 function hostFrom(source: InventorySource, name: string, host: HostSource, resolve: Resolve): Host {
@@ -152,8 +173,7 @@ function clusterFrom(
   cluster: ClusterSource,
   resolve: Resolve,
 ): Cluster {
-  const hosts = [...Object.values(cluster.members), ...cluster.spares, ...cluster.leftOut]
-  const layouts = (runsEtcd(cluster) ? hosts : []).map(
+  const layouts = (runsEtcd(cluster) ? hostsIn(cluster) : []).map(
     (host) => [host, etcdLayout(source, cluster, host)] as const,
   )
   const { labels, vars, kind, tls, auth, binaries, backup, probe, after } = cluster
@@ -173,6 +193,7 @@ function clusterFrom(
     ...(binaries !== undefined && { binaries: resolve(binaries) }),
     ...(backup && { backup: backupFrom(backup, resolve) }),
     ...(bandwidth !== undefined && { bandwidth }),
+    ...withTimeouts(source, [cluster]),
     ...(probe && { probe }),
     after: afterFrom(after),
   }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { parseBytes } from '../util/duration.ts'
 import { backupSchema } from './backup-settings.ts'
+import { timeoutsSchema } from './timeouts.ts'
 
 /** The structure of an inventory's source. Keys are optional if they have a default or can be set in `defaults`. */
 
@@ -209,10 +210,12 @@ const after = z
 
 const bandwidthRule = { error: 'Write the bytes of one second with their unit, at least 1MB: 50MB.' }
 
+const timeouts = timeoutsSchema.describe('How long to wait for slow members and hosts.').optional()
+
 export const inventorySchema = z.strictObject({
   inventory: z.literal(1).describe('The version of the format.'),
   defaults: z
-    .strictObject({ ssh: ssh.optional(), workDir: absolute.optional(), etcd: etcd.optional() })
+    .strictObject({ ssh: ssh.optional(), workDir: absolute.optional(), etcd: etcd.optional(), timeouts })
     .describe('Settings for all hosts and clusters that do not override them.')
     .default({}),
   hosts: z
@@ -272,6 +275,7 @@ export const inventorySchema = z.strictObject({
             'The most that a copy or a backup of its data sends in a second: "50MB". Default: no limit.',
           )
           .optional(),
+        timeouts,
         probe: z
           .boolean()
           .describe(

@@ -1,4 +1,5 @@
 import type { BackupStore } from './backup-settings.ts'
+import type { Timeouts } from './timeouts.ts'
 import { bracketed } from '../util/address.ts'
 import type { Values } from '../util/json.ts'
 
@@ -49,6 +50,8 @@ export interface Host {
   readonly ssh: SshSettings
   /** The directory for jobs and backups on the host. */
   readonly workDir: string
+  /** The longest that its clusters set, or else those under `defaults`. Read them with `timeoutsOf`. */
+  readonly timeouts?: Partial<Timeouts>
 }
 
 /** etcd is controlled by commands. They run without a shell. */
@@ -203,6 +206,8 @@ export interface Cluster {
   readonly backup?: BackupStore
   /** The most bytes a second for a copy or a backup. */
   readonly bandwidth?: number
+  /** Read them with `timeoutsOf`. */
+  readonly timeouts?: Partial<Timeouts>
   /** True if runs that change the cluster measure its availability. */
   readonly probe?: boolean
   readonly after: AfterSteps

@@ -10,7 +10,6 @@ import { SshHost } from '../../host/ssh/hosts.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
-import { hashTimeoutMs } from '../client/compare-hashes.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { prepareEtcdctl, prepareEtcdctlOn } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
@@ -98,7 +97,7 @@ async function readKeysAt(
   revision: number,
 ): Promise<Pick<TakenSnapshot, 'keys' | 'kvHash' | 'compactRevision'>> {
   const endpoint = etcd(cluster.name).endpoint(from)
-  const options = { signal, timeoutMs: hashTimeoutMs(dbSizeBytes) }
+  const options = { signal, dbSizeBytes }
   // A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0.
   const at = Math.max(1, revision)
   const [counted, hashed] = await Promise.all([

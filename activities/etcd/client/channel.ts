@@ -1,17 +1,21 @@
 import { type ChannelCredentials, type Client, status } from '@grpc/grpc-js'
+import { type AllTimeouts, timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type Bridge, openBridge } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
-import { streamCall, clientFor, trustFor, unaryCall } from './grpc-call.ts'
+import { type CallLimits, streamCall, clientFor, trustFor, unaryCall } from './grpc-call.ts'
 import type { Route } from '../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
 import { createDialer, type NoWay, partsOf, type MemberDialer } from './way.ts'
 
 /** The timeout of one call, and a signal that cancels it. */
 export interface CallOptions {
+  /** Default: that of the cluster. Only then is a read that times out retried with more patience. */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
   /** Makes the call over a connection of its own, as a new client would. */
   readonly anew?: boolean
+  /** Called when a read has timed out and is retried with more patience. */
+  readonly onRetry?: () => void
 }
 
 /** A connection to one member, shared by many calls. */
@@ -26,6 +30,8 @@ export interface Channel {
 
 export interface ChannelCall extends CallOptions {
   readonly timeoutMs: number
+  /** Retries a read that times out, with the timeout `retry`. */
+  readonly patient?: boolean
   /** The authentication token of an etcd user. */
   readonly token?: string
 }
@@ -37,29 +43,35 @@ export interface ChannelTarget {
   readonly tls?: TlsSource
   /** Default: only from the worker. */
   readonly way?: MemberDialer
+  readonly timeouts?: AllTimeouts
 }
 
 /**
  * Opens a channel to one member's client URL. The first call connects. A call connects again if the TLS files have
  * changed, or if the last connection failed or went silent. It does so at once, without gRPC's two-minute back-off,
- * because callers wait for members to come back. Every call has a deadline. A short read whose connection fails is
- * asked once more from the member's own host. A change is never sent twice.
+ * because callers wait for members to come back. Every call has a deadline. A patient read that times out is retried with
+ * a longer one if the member accepts connections. A short read whose connection fails is asked once more from the member's
+ * own host. A change is never sent twice.
  */
 export const openChannel = (target: ChannelTarget): Channel => new MemberChannel(target)
 
 class MemberChannel implements Channel {
   readonly #target: ChannelTarget
   readonly #way: MemberDialer
+  readonly #timeouts: AllTimeouts
   /** The attempts to connect that are under way. Calls with the same timeout share one. */
   readonly #opening = new Map<string, Promise<Connection | NoWay>>()
   #current: Connection | undefined
   #closed = false
   /** True if the last call that ended had no answer. */
   #silent = false
+  /** When a patient read first timed out, or 0 if the member has answered since. */
+  #slowSinceMs = 0
 
   constructor(target: ChannelTarget) {
     this.#target = target
     this.#way = target.way ?? createDialer(target.url)
+    this.#timeouts = target.timeouts ?? timeoutsOf()
   }
 
   route(): Route | undefined {
@@ -92,35 +104,60 @@ class MemberChannel implements Channel {
       return own.call(method, request, { ...options, anew: false }).finally(() => own.close())
     }
     const used = await this.#connect(method, options, 'any')
-    if ('silence' in used) throw this.#noWayError(method, used, options)
+    if (!('silence' in used)) return this.#ask(used, method, request, options)
+    this.#slowSinceMs = 0
+    throw this.#noWayError(method, used, options)
+  }
+
+  async #ask(
+    used: Connection,
+    method: string,
+    request: object,
+    options: ChannelCall,
+    isRetry = false,
+  ): Promise<unknown> {
     const wasSilent = this.#silent
+    // Without a leader, etcd would hold the retry until its deadline too.
+    const longer = isRetry && { timeoutMs: this.#timeouts.retry, needsLeader: needsLeader(method, request) }
     try {
-      return await this.#send(used, method, request, options)
+      return await this.#send(used, method, request, { ...options, ...longer })
     } catch (error) {
-      if (!(error instanceof EtcdError) || !used.abandoned) throw error
-      const brief = error.code === 'unreachable' || options.timeoutMs <= longestRepeatedMs
-      const askedOnHost = used.route !== 'direct' && error.code === 'noAnswerInTime'
+      if (!(error instanceof EtcdError) || !onlyReads(method, request)) throw error
+      const late = error.code === 'noAnswerInTime'
+      const askedOnHost = late && used.route !== 'direct'
+      const mayBeSlow = askedOnHost ? error.silence === 'frozen' : late
+      const waits = mayBeSlow && options.patient === true && !isRetry && this.#hasPatience()
       // One silence may be a pause of the worker itself, so a second one must confirm it.
-      const again = askedOnHost ? error.silence === 'frozen' && !wasSilent : error.silence === 'unknown'
-      if (!onlyReads(method, request) || !brief || !again) throw error
-      const fromHost = await this.#connect(method, options, 'host')
-      if ('silence' in fromHost) throw error.judged(fromHost.silence, fromHost.fromHost)
-      return this.#send(fromHost, method, request, options)
+      const doubts = askedOnHost ? mayBeSlow && !wasSilent && !isRetry : error.silence === 'unknown'
+      if (!waits && !(doubts && used.abandoned && (!late || isShort(options)))) throw error
+      const next = await this.#connect(method, options, waits ? 'any' : 'host')
+      if ('silence' in next) throw error.judged(next.silence, next.fromHost)
+      if (!waits) return this.#send(next, method, request, options)
+      options.onRetry?.()
+      return this.#ask(next, method, request, options, true)
     }
   }
 
-  async #send(used: Connection, method: string, request: object, options: ChannelCall): Promise<unknown> {
+  /** A member that stays silent gets the longer timeout once a minute, so that it does not slow down every call. */
+  #hasPatience(): boolean {
+    if (Date.now() - this.#slowSinceMs > stalledForMs) this.#slowSinceMs = Date.now()
+    return Date.now() - this.#slowSinceMs < this.#timeouts.retry
+  }
+
+  async #send(used: Connection, method: string, request: object, options: CallLimits): Promise<unknown> {
     const before = used.answers
     used.pending++
     try {
       const answer = await unaryCall({ ...this.#target, client: used.client, method }, request, options)
       used.answers++
       this.#silent = false
+      this.#slowSinceMs = 0
       this.#way.noteAnswer(true)
       return answer
     } catch (error) {
       const late = error instanceof EtcdError && error.code === 'noAnswerInTime'
       if (!late) used.answers++
+      if (!late && !options.signal?.aborted) this.#slowSinceMs = 0
       const silent = used.answers === before
       this.#silent = silent
       this.#way.noteAnswer(!silent)
@@ -134,7 +171,7 @@ class MemberChannel implements Channel {
 
   /** Connects anew, because a connection through SSH is just as silent when the host has lost its power. */
   async #judgeSilence(): Promise<[Silence, (string | undefined)?]> {
-    const again = await this.#way.connectFromHost(judgingMs)
+    const again = await this.#way.connectFromHost(this.#timeouts.read)
     if ('silence' in again) return [again.silence, again.fromHost]
     again.stream.resume().destroy()
     return ['frozen']
@@ -217,8 +254,9 @@ class MemberChannel implements Channel {
 }
 
 /** A longer read may be slow because it is much work, which is not to be doubled. */
-export const longestRepeatedMs = 5000
-const judgingMs = 2000
+export const isShort = ({ patient, timeoutMs }: ChannelCall): boolean => patient === true || timeoutMs <= 5000
+
+const stalledForMs = 60_000
 const closedChannel: NoWay = { silence: 'unknown', words: 'the worker has closed its connections' }
 
 const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'HashKV', 'Authenticate'])
@@ -226,6 +264,9 @@ const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'Ha
 /** `Alarm` with the action 0 lists the alarms. */
 export const onlyReads = (method: string, request: object): boolean =>
   reads.has(method) || (method === 'Alarm' && 'action' in request && request.action === 0)
+
+const needsLeader = (method: string, request: object): boolean =>
+  method !== 'Status' && method !== 'HashKV' && !('linearizable' in request && !request.linearizable)
 
 /** Returns `undefined` if the signal aborts first. */
 function unlessAborted<Value>(promise: Promise<Value>, signal?: AbortSignal): Promise<Value | undefined> {

@@ -10,13 +10,13 @@ export interface EtcdCluster {
   readonly hosts: readonly string[]
   /** Returns the client of the member on this host. Calls go to that member only. */
   endpoint(host: string): EtcdEndpoint
-  /** Returns the body of an HTTP `GET` to a URL of the member on this host. Throws if there is none in time (2 s). */
+  /** Returns the body of an HTTP `GET` to a URL of the member on this host. Throws if there is none in time. */
   get(host: string, url: string, options?: CallOptions): Promise<string>
 }
 
 /**
- * The client of one member. Every call throws `EtcdError` on failure, and no change is sent twice. The default timeout
- * is 2 s for reads and 7 s for changes. IDs are lower-case hex. A change that threw an `ambiguous` error may still
+ * The client of one member. Every call throws `EtcdError` on failure, and no change is sent twice. The default timeouts
+ * are the cluster's `timeouts`. IDs are lower-case hex. A change that threw an `ambiguous` error may still
  * happen, so the caller reads the cluster's state again.
  * Source: etcd's API reference, services Cluster, Maintenance and KV.
  */
@@ -34,11 +34,11 @@ export interface EtcdEndpoint {
   readThroughQuorum(options?: CallOptions): Promise<{ readonly revision: number }>
   /** Reads a key through the quorum, at a revision (0: now). Returns `undefined` if the key does not exist. */
   key(key: Uint8Array, revision?: number, options?: CallOptions): Promise<KeyValue | undefined>
-  /** Counts the keys with a prefix through the quorum, at a revision (0: now). The default timeout is 10 s. */
+  /** Counts the keys with a prefix through the quorum, at a revision (0: now). */
   count(
     prefix: Uint8Array,
     revision?: number,
-    options?: CallOptions,
+    options?: ScanOptions,
   ): Promise<{ readonly keys: number; readonly revision: number }>
   /** Writes a key and returns the new revision. */
   put(key: Uint8Array, value: Uint8Array, options?: CallOptions): Promise<{ readonly revision: number }>
@@ -47,8 +47,8 @@ export interface EtcdEndpoint {
   /** Returns true if authentication is enabled. */
   usesAuth(options?: CallOptions): Promise<boolean>
   alarms(options?: CallOptions): Promise<readonly Alarm[]>
-  /** Returns the hash of all keys up to a revision (0: now). Reads the whole store; the default timeout is 10 s. */
-  hash(revision: number, options?: CallOptions): Promise<KeyspaceHash>
+  /** Returns the hash of all keys up to a revision (0: now). Reads the whole store. */
+  hash(revision: number, options?: ScanOptions): Promise<KeyspaceHash>
   /** Sends this member's database, then its SHA-256. The default timeout is an hour. */
   snapshot(options?: CallOptions): AsyncIterable<Uint8Array>
   addMember(
@@ -62,7 +62,7 @@ export interface EtcdEndpoint {
   /** Makes another member the leader. Only the current leader accepts this call. */
   moveLeader(toId: string, options?: CallOptions): Promise<void>
   disarm(alarm: Alarm, options?: CallOptions): Promise<void>
-  /** Deletes the history of all keys before a revision. The default timeout is 30 s. */
+  /** Deletes the history of all keys before a revision. */
   compact(revision: number, options?: CallOptions): Promise<void>
   /**
    * Adds an entry to the raft log that changes neither keys nor revision, by disarming an alarm that was never raised.
@@ -74,6 +74,9 @@ export interface EtcdEndpoint {
   /** Needs etcd 3.5. `version` is the target version, such as 3.5.0, or "" to cancel. */
   downgrade(action: 'validate' | 'enable' | 'cancel', version: string, options?: CallOptions): Promise<void>
 }
+
+/** For a call that reads the whole store. Its default timeout grows with the size of the database. */
+export type ScanOptions = CallOptions & { readonly dbSizeBytes?: number }
 
 /**
  * Called and awaited before each call that changes the cluster. If it throws, the call is not sent. The function that

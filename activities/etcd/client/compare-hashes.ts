@@ -1,6 +1,6 @@
 import type { KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
-import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
+import type { EtcdCluster, EtcdEndpoint, ScanOptions } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 
 /** The hashes of all keys at one revision, compared among the voters of a cluster. */
@@ -66,9 +66,8 @@ async function hashesNow(
     // One member at a time, because a member accepts no writes while it reads its whole store (docs/safety.md).
     for (const [at, { member, host }] of holders.entries()) {
       const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
-      const timeoutMs = hashTimeoutMs(dbSizeBytes)
       try {
-        const hash = await hashAt(etcd.endpoint(host), revision, { timeoutMs, ...options })
+        const hash = await hashAt(etcd.endpoint(host), revision, { dbSizeBytes, ...options })
         hashes.push({ ...hash, member, version })
       } catch (error) {
         failure ||= `${member} did not return its hash: ${messageOf(error)}`
@@ -87,7 +86,7 @@ async function hashesNow(
  * etcd 3.4 does not hash at the revision of its last compaction, which stays the newest one while nothing is written, as
  * in a full database. Its hash of "now" is the same, if it is still at that revision afterwards.
  */
-async function hashAt(endpoint: EtcdEndpoint, revision: number, options: CallOptions): Promise<KeyspaceHash> {
+async function hashAt(endpoint: EtcdEndpoint, revision: number, options: ScanOptions): Promise<KeyspaceHash> {
   try {
     return await endpoint.hash(revision, options)
   } catch (error) {
@@ -99,9 +98,6 @@ async function hashAt(endpoint: EtcdEndpoint, revision: number, options: CallOpt
     throw error
   }
 }
-
-/** A slow disk reads 50 MB a second. */
-export const hashTimeoutMs = (dbSizeBytes: number): number => 10_000 + dbSizeBytes / 50_000
 
 function messageOf(error: unknown): string {
   if (error instanceof EtcdError) return error.message.replace(/\.$/, '')

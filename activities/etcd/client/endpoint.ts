@@ -6,6 +6,7 @@ import {
   type IAuthenticateRequest,
   type IRangeRequest,
 } from 'etcd3'
+import { type AllTimeouts, timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import {
   addedAnswer,
   alarmsAnswer,
@@ -19,7 +20,7 @@ import {
 } from './answers.ts'
 import type { Alarm } from './answers.ts'
 import type { CallOptions, Channel, ChannelCall } from './channel.ts'
-import type { ChangeObserver, EtcdEndpoint } from './cluster.ts'
+import type { ChangeObserver, EtcdEndpoint, ScanOptions } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 import { keyspaceOver, rangeOf } from './keyspace.ts'
 import { type TypedClients, typedClients } from './typed-clients.ts'
@@ -29,15 +30,22 @@ interface EndpointConfig {
   readonly url: string
   readonly channel: Channel
   readonly clusterVersion: EtcdEndpoint['clusterVersion']
-  readonly observe?: ChangeObserver
+  readonly observe?: ChangeObserver | undefined
+  readonly timeouts?: AllTimeouts
 }
 
 /** Creates a member's client on top of a channel. */
 export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
-  const { host, url, channel, clusterVersion } = config
-  const read = (options?: CallOptions, timeoutMs = defaultTimeoutMs): TypedClients =>
-    typedClients((method, request) => channel.call(method, request, { timeoutMs, ...options }))
-  const change = (options?: CallOptions, timeoutMs = changeTimeoutMs): TypedClients =>
+  const { host, url, channel, clusterVersion, timeouts = timeoutsOf() } = config
+  const read = (options?: CallOptions, timeoutMs?: number): TypedClients => {
+    const patient = (options?.timeoutMs ?? timeoutMs) === undefined
+    const call = { timeoutMs: timeoutMs ?? timeouts.read, patient, ...options }
+    return typedClients((method, request) => channel.call(method, request, call))
+  }
+  // A slow disk reads 50 MB a second.
+  const scan = ({ dbSizeBytes = 0, ...options }: ScanOptions = {}) =>
+    read(options, timeouts.patient + Math.round(dbSizeBytes / 50_000))
+  const change = (options?: CallOptions, timeoutMs = timeouts.write): TypedClients =>
     typedClients((method, request) => sendRecorded(config, method, request, { timeoutMs, ...options }))
   return {
     host,
@@ -51,7 +59,7 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
     key: async (key, revision = 0, options) =>
       keysAnswer.parse(await read(options).kv.range({ key: Buffer.from(key), limit: 1, revision })).kvs[0],
     count: async (prefix, revision = 0, options) => {
-      const response = await read(options, 10_000).kv.range({
+      const response = await scan(options).kv.range({
         ...rangeOf(prefix),
         revision,
         count_only: true,
@@ -67,14 +75,14 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
       keyspaceOver(
         channel,
         (method, request, shown) =>
-          sendRecorded(config, method, request, { timeoutMs: 30_000, signal }, shown),
+          sendRecorded(config, method, request, { timeoutMs: timeouts.bulk, signal }, shown),
         signal,
+        timeouts,
       ),
     usesAuth: (options) => refusesLogin(() => read(options).auth.authenticate(invalidLogin)),
     alarms: async (options) =>
       alarmsAnswer.parse(await read(options).maintenance.alarm({ action: AlarmAction.Get })),
-    hash: async (revision, options) =>
-      hashAnswer.parse(await read(options, 10_000).maintenance.hashKV({ revision })),
+    hash: async (revision, options) => hashAnswer.parse(await scan(options).maintenance.hashKV({ revision })),
     async *snapshot(options) {
       const answers = channel.stream('Snapshot', {}, { timeoutMs: 3_600_000, ...options })
       for await (const answer of answers) yield snapshotPart.parse(answer).blob
@@ -94,10 +102,10 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
       await change(options).maintenance.alarm(disarming(alarm))
     },
     compact: async (revision, options) => {
-      await change(options, 30_000).kv.compact({ revision, physical: true })
+      await change(options, timeouts.bulk).kv.compact({ revision, physical: true })
     },
     lengthenLog: async (options) => {
-      await read(options, changeTimeoutMs).maintenance.alarm(
+      await read(options, timeouts.write).maintenance.alarm(
         disarming({ memberId: unusedId, kind: 'NOSPACE' }),
       )
     },
@@ -105,7 +113,7 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
       await change(options).maintenance.defragment()
     },
     downgrade: async (action, version, options) => {
-      const { maintenance } = (action === 'validate' ? read : change)(options, changeTimeoutMs)
+      const { maintenance } = (action === 'validate' ? read : change)(options, timeouts.write)
       await maintenance.downgrade({ action: downgradeActions[action], version })
     },
   }
@@ -127,10 +135,6 @@ async function refusesLogin(logIn: () => Promise<unknown>): Promise<boolean> {
   }
   return true
 }
-
-const defaultTimeoutMs = 2000
-/** Changes take longer than reads, because a quorum of the members writes them to disk. */
-const changeTimeoutMs = 7000
 
 /** Sends a change, and tells the observer before and after. */
 async function sendRecorded(

@@ -41,10 +41,12 @@ export function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = 
   })
 }
 
-interface CallLimits {
+export interface CallLimits {
   readonly timeoutMs: number
   readonly signal?: AbortSignal
   readonly token?: string
+  /** A member without a leader rejects the call at once. Source: etcd, `WithRequireLeader` in client/v3/ctx.go. */
+  readonly needsLeader?: boolean
 }
 
 interface Call {
@@ -57,10 +59,16 @@ interface Call {
 let methods: ReadonlyMap<string, EtcdMethod> | undefined
 
 /** Returns the arguments that every kind of call has. */
-function argumentsOf({ method }: Call, request: object, { token }: CallLimits, deadline: number) {
+function argumentsOf(
+  { method }: Call,
+  request: object,
+  { token, needsLeader }: CallLimits,
+  deadline: number,
+) {
   const { path, requestSerialize, responseDeserialize } = methodNamed(method)
   const metadata = new Metadata()
   if (token !== undefined) metadata.set('token', token)
+  if (needsLeader) metadata.set('hasleader', 'true')
   return [path, requestSerialize, responseDeserialize, request, metadata, { deadline }] as const
 }
 

@@ -1,5 +1,6 @@
 import { CompareResult, CompareTarget, type IRequestOp } from 'etcd3'
 import { z } from 'zod'
+import type { AllTimeouts } from '../../../dsl/inventory/timeouts.ts'
 import { ActionError } from '../../common/failure.ts'
 import { count, header } from './answers.ts'
 import type { Channel } from './channel.ts'
@@ -107,13 +108,18 @@ const pageKeys = 2000
 /** Sends a change. `shown` is what the record may keep of it. */
 export type SendChange = (method: string, request: object, shown: object) => Promise<unknown>
 
-export function keyspaceOver(channel: Channel, change: SendChange, signal: AbortSignal): Keyspace {
-  const read = (method: string, request: object, timeoutMs = 30_000) =>
+export function keyspaceOver(
+  channel: Channel,
+  change: SendChange,
+  signal: AbortSignal,
+  timeouts: AllTimeouts,
+): Keyspace {
+  const read = (method: string, request: object, timeoutMs = timeouts.bulk) =>
     channel.call(method, request, { timeoutMs, signal })
   const { kv } = typedClients(read)
   return {
     async now() {
-      const quick = typedClients((method, request) => read(method, request, 2000)).kv
+      const quick = typedClients((method, request) => read(method, request, timeouts.read)).kv
       return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
     },
     async *list(range, revision) {

@@ -2,6 +2,7 @@ import { Agent, get } from 'node:http'
 import { connect, isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { checkServerIdentity, connect as connectSecurely } from 'node:tls'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { openBridge } from './bridge.ts'
 import type { CallOptions } from './channel.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
@@ -19,10 +20,15 @@ export class TimeoutError extends Error {
 }
 
 /** Keeps a connection open for a while, because one through SSH may cost a process on the host. */
-export function createPages(origin: string, way: MemberDialer, tls: TlsSource | undefined): Pages {
+export function createPages(
+  origin: string,
+  way: MemberDialer,
+  tls: TlsSource | undefined,
+  timeouts = timeoutsOf(),
+): Pages {
   const agent = new Agent({ keepAlive: true, maxFreeSockets: 1, timeout: 30_000 })
   const { secure, authority } = partsOf(origin)
-  const ask = async (url: string, { timeoutMs = 2000, signal }: CallOptions, again: boolean) => {
+  const ask = async (url: string, { timeoutMs = timeouts.read, signal }: CallOptions, again: boolean) => {
     const material = secure ? await tls?.() : undefined
     const { pathname, search } = new URL(url)
     return new Promise<string>((resolve, reject) => {

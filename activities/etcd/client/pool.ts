@@ -1,3 +1,4 @@
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from './look-up.ts'
 import { type Channel, openChannel } from './channel.ts'
@@ -24,7 +25,7 @@ export type OwnHosts = (host: string) => Promise<OwnHost | undefined>
 export function createEtcdPool(ownHosts: OwnHosts = async () => undefined): EtcdPool {
   const clusters = new Map<string, Channels>()
   const channelsOf = (cluster: Cluster): Channels => {
-    const key = JSON.stringify([cluster.name, cluster.tls, cluster.auth])
+    const key = JSON.stringify([cluster.name, cluster.tls, cluster.auth, cluster.timeouts])
     const channels = clusters.get(key) ?? createChannels(cluster, ownHosts)
     clusters.set(key, channels)
     return channels
@@ -51,7 +52,9 @@ interface Port {
   channel?: Channel
 }
 
-function createChannels({ name, tls: files, auth }: Cluster, ownHosts: OwnHosts): Channels {
+function createChannels(cluster: Cluster, ownHosts: OwnHosts): Channels {
+  const { name, tls: files, auth } = cluster
+  const timeouts = timeoutsOf(cluster)
   const ports = new Map<string, Port>()
   const tls: TlsSource | undefined = files && tlsSource(name, files)
   const opened = () => [...ports.values()].flatMap(({ channel }) => (channel ? [channel] : []))
@@ -62,14 +65,14 @@ function createChannels({ name, tls: files, auth }: Cluster, ownHosts: OwnHosts)
     const known = ports.get(key)
     if (known) return known
     const way = createDialer(url, () => ownHosts(host))
-    const port = { way, pages: createPages(url, way, tls) }
+    const port = { way, pages: createPages(url, way, tls, timeouts) }
     ports.set(key, port)
     return port
   }
   return {
     channel(host, url) {
       const port = portAt(host, url)
-      port.channel ??= openChannel({ host, url, way: port.way, ...(tls && { tls }) })
+      port.channel ??= openChannel({ host, url, way: port.way, timeouts, ...(tls && { tls }) })
       return keeper ? withToken(port.channel, keeper) : port.channel
     },
     get: (host, url, options) => portAt(host, url).pages.get(url, options),
@@ -96,7 +99,8 @@ function etcdCluster(cluster: Cluster, channels: Channels, observe: ChangeObserv
         url,
         channel: channels.channel(host, url),
         clusterVersion: (options) => readClusterVersion(layout, (page) => channels.get(host, page, options)),
-        ...(observe && { observe }),
+        observe,
+        timeouts: timeoutsOf(cluster),
       })
     },
   }

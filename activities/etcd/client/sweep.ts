@@ -19,6 +19,10 @@ export interface SeatFacts {
   readonly reads: boolean
   /** The error of the first call that failed. */
   readonly failure?: EtcdError
+  /** How long the status took, with the connection and a retry. Missing without a status. */
+  readonly answerMs?: number
+  /** True if the first try for the status timed out. */
+  readonly retried?: boolean
 }
 
 /** The hosts of members by member name. Overrides the inventory. */
@@ -40,12 +44,24 @@ export async function sweep(
   at: Seating = {},
   options: SweepOptions = {},
 ): Promise<readonly SeatFacts[]> {
-  const seats = await sweepOnce(cluster, etcd, at, options)
-  // A new leader ends the reads that wait (etcd, server/etcdserver/v3_server.go, requestCurrentIndex). The statuses are
-  // then from before its election too.
-  const isOutdated = seats.some(({ failure }) => failure?.code === 'leaderChanged')
-  return isOutdated ? sweepOnce(cluster, etcd, at, options) : seats
+  let seats = await sweepOnce(cluster, etcd, at, options)
+  // The others have answered seconds before a member that had paused.
+  const late = seats.filter(({ retried, status }) => retried && status)
+  if (late.length > 0 || seats.some(isOutdated)) seats = await sweepOnce(cluster, etcd, at, options)
+  // A leader that had paused learns of its successor only after its first answers.
+  if (late.length > 0 && seats.some(isOutdated)) seats = await sweepOnce(cluster, etcd, at, options)
+  return seats.map((seat) => {
+    const { answerMs } = late.find(({ member }) => member === seat.member) ?? {}
+    return answerMs !== undefined && seat.status ? Object.assign(seat, { answerMs, retried: true }) : seat
+  })
 }
+
+/**
+ * Returns true if a status is from before an election. A new leader ends the reads that wait (etcd,
+ * server/etcdserver/v3_server.go, requestCurrentIndex).
+ */
+const isOutdated = ({ status, failure }: SeatFacts): boolean =>
+  failure?.code === 'leaderChanged' || (failure?.code === 'noLeader' && status?.leader !== '0')
 
 function sweepOnce(
   cluster: Cluster,
@@ -55,7 +71,13 @@ function sweepOnce(
 ): Promise<readonly SeatFacts[]> {
   const seats = Object.entries(seatsOf(cluster, at)).map(([member, host]) => {
     const endpoint = etcd.endpoint(host)
-    return { member, endpoint, status: endpoint.status(options) }
+    const startMs = performance.now()
+    const timing: AskedSeat['timing'] = { retried: false }
+    const status = endpoint.status({ ...options, onRetry: () => (timing.retried = true) }).then((answer) => {
+      timing.answerMs = Math.round(performance.now() - startMs)
+      return answer
+    })
+    return { member, endpoint, status, timing }
   })
   const mostAreDown = new Promise<void>((resolve) => {
     let down = 0
@@ -106,6 +128,8 @@ interface AskedSeat {
   readonly member: string
   readonly endpoint: EtcdEndpoint
   readonly status: Promise<EndpointStatus>
+  /** Complete once `status` has settled. */
+  readonly timing: { answerMs?: number; retried: boolean }
 }
 
 async function askSeat(
@@ -124,7 +148,7 @@ async function askSeat(
   })
   const [status, membership, read] = await Promise.allSettled([
     seat.status,
-    membershipOf(endpoint, inVain, options),
+    membershipOf(seat, inVain, options),
     Promise.race([endpoint.readThroughQuorum(options), inVain]),
   ])
   const failure = [status, read, membership].map(etcdFailure).find((error) => error !== undefined)
@@ -132,6 +156,7 @@ async function askSeat(
     member,
     host,
     url,
+    ...seat.timing,
     linearizable: membership.status === 'fulfilled' && membership.value.linearizable,
     reads: read.status === 'fulfilled',
     ...(status.status === 'fulfilled' && { status: status.value }),
@@ -141,11 +166,13 @@ async function askSeat(
 }
 
 /** Reads the membership through the quorum, or else the one that the member itself knows. */
-async function membershipOf(endpoint: EtcdEndpoint, inVain: Promise<never>, options: CallOptions) {
+async function membershipOf({ endpoint, status }: AskedSeat, inVain: Promise<never>, options: CallOptions) {
   try {
     return { linearizable: true, membership: await Promise.race([endpoint.members(true, options), inVain]) }
   } catch (error) {
-    if (!(error instanceof EtcdError) || error.code === 'unreachable') throw error
+    if (!(error instanceof EtcdError) || ['unreachable', 'leaderChanged'].includes(error.code)) throw error
+    // A member that gives no status would only time out once more.
+    await status
     return { linearizable: false, membership: await endpoint.members(false, options) }
   }
 }

@@ -171,7 +171,9 @@ test('a token is also found if a voter is down', async () => {
   await etcd.stop('b')
   try {
     const keeper = tokenKeeper('test', auth, () => [down, learner, voter])
-    await eventually(async () => expect(await keeper.renew(learner, undefined, 5000)).toMatch(/\S/))
+    await eventually(async () =>
+      expect(await keeper.renew(learner, undefined, { timeoutMs: 5000 })).toMatch(/\S/),
+    )
   } finally {
     for (const channel of [down, voter, learner]) channel.close()
     etcd.start('b')
@@ -184,7 +186,9 @@ test('a member without a quorum still returns its status to a user with a token'
     await eventually(() => at('a').readThroughQuorum())
     await Promise.all(['b', 'c'].map((name) => etcd.stop(name)))
     expect((await at('a').status()).memberId).toMatch(/^[0-9a-f]+$/)
-    await expect(at('a').readThroughQuorum()).rejects.toMatchObject({ ambiguous: true })
+    await expect(at('a').readThroughQuorum()).rejects.toMatchObject({
+      code: expect.stringMatching(/noLeader|timedOut/),
+    })
   })
 })
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
-import { type Channel, longestRepeatedMs, onlyReads } from './channel.ts'
+import { type Channel, type ChannelCall, isShort, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
 import { typedClients } from './typed-clients.ts'
 import { resolveSecret } from '../../common/redact/secret-value.ts'
@@ -14,27 +14,29 @@ export interface TokenKeeper {
   /** Returns the member's token, or else the latest of another member, or `undefined` before the first login. */
   readonly token: (member: Channel) => string | undefined
   /** Returns a token other than `used`. Logs in through the member, or through another if it is a learner. */
-  readonly renew: (member: Channel, used: string | undefined, timeoutMs: number) => Promise<string>
+  readonly renew: (member: Channel, used: string | undefined, limit: Limit) => Promise<string>
 }
+
+type Limit = Pick<ChannelCall, 'timeoutMs' | 'patient'>
 
 /** `others` returns the open channels to the cluster's members. */
 export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => readonly Channel[]): TokenKeeper {
   const tokens = new Map<Channel, string>()
   const pending = new Map<Channel, Promise<string>>()
   let latest: string | undefined
-  const logIn = async (member: Channel, timeoutMs: number) => {
+  const logIn = async (member: Channel, limit: Limit) => {
     const login = { name: auth.user, password: await readPassword(cluster, auth) }
-    latest = await tokenFrom([member, ...others().filter((other) => other !== member)], login, timeoutMs)
+    latest = await tokenFrom([member, ...others().filter((other) => other !== member)], login, limit)
     secrets.add(`token of ${auth.user} in ${cluster}`, latest)
     tokens.set(member, latest)
     return latest
   }
   return {
     token: (member) => tokens.get(member) ?? latest,
-    async renew(member, used, timeoutMs) {
+    async renew(member, used, limit) {
       const own = tokens.get(member)
       if (own !== undefined && own !== used) return own
-      const login = pending.get(member) ?? logIn(member, timeoutMs).finally(() => pending.delete(member))
+      const login = pending.get(member) ?? logIn(member, limit).finally(() => pending.delete(member))
       pending.set(member, login)
       return login
     },
@@ -48,7 +50,7 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
  *
  * A token ends in a raft index, and etcd holds the call until it has applied that index (`isValidSimpleToken` in
  * server/auth/simple_token.go). A restored cluster has a shorter log, so it neither answers nor rejects an older token.
- * Therefore a short read that has waited for half its time logs in anew, and is sent again if it times out. A
+ * Therefore a short read that has waited for half its time logs in anew, and is sent with the new token too. A
  * restored cluster may have a former password, too: then that is the error.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
@@ -68,28 +70,44 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
         }
       } catch (error) {
         if (begun || !(error instanceof EtcdError) || !needsNewToken(error, used)) throw error
-        const token = await keeper.renew(channel, used, options.timeoutMs)
+        const token = await keeper.renew(channel, used, options)
         yield* channel.stream(method, request, { ...options, token })
       }
     },
     async call(method, request, options) {
       const used = keeper.token(channel)
+      const ended = new AbortController()
+      const end = () => ended.abort()
+      if (options.signal?.aborted) end()
+      options.signal?.addEventListener('abort', end)
       const send = (token: string | undefined) =>
-        channel.call(method, request, { ...options, ...(token !== undefined && { token }) })
-      const renew = () => keeper.renew(channel, used, options.timeoutMs)
-      let fresh: unknown
-      const doubt = async () => (fresh = await renew().catch((refusal: unknown) => refusal))
-      const doubts =
-        used !== undefined && options.timeoutMs <= longestRepeatedMs && onlyReads(method, request)
-      const timer = doubts ? setTimeout(() => void doubt(), options.timeoutMs / 2) : undefined
+        channel.call(method, request, {
+          ...options,
+          signal: ended.signal,
+          ...(token !== undefined && { token }),
+        })
+      const renew = () => keeper.renew(channel, used, options)
+      let refusal: unknown
+      let timer: NodeJS.Timeout | undefined
+      const withNewToken = new Promise((resolve) => {
+        const doubt = () =>
+          renew().then(
+            (token) => resolve(send(token)),
+            (error: unknown) => (refusal = error),
+          )
+        if (used !== undefined && isShort(options) && onlyReads(method, request))
+          timer = setTimeout(() => void doubt(), options.timeoutMs / 2)
+      })
       try {
-        return await send(used).finally(() => clearTimeout(timer))
+        return await Promise.race([send(used), withNewToken]).finally(() => clearTimeout(timer))
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error
-        if (needsNewToken(error, used)) return send(await renew())
-        if (error.code !== 'noAnswerInTime') throw error
-        if (typeof fresh === 'string') return send(fresh)
-        throw fresh instanceof EtcdError && fresh.code === 'wrongPassword' ? fresh : error
+        if (needsNewToken(error, used)) return await send(await renew())
+        const isWrong = refusal instanceof EtcdError && refusal.code === 'wrongPassword'
+        throw isWrong && error.code === 'noAnswerInTime' ? refusal : error
+      } finally {
+        options.signal?.removeEventListener('abort', end)
+        end()
       }
     },
   }
@@ -110,13 +128,13 @@ const answer = z.object({ token: z.string().min(1) })
 async function tokenFrom(
   [asked, ...others]: readonly [Channel, ...Channel[]],
   login: object,
-  timeoutMs: number,
+  { timeoutMs, patient = false }: Limit,
 ): Promise<string> {
   const through = async (channel: Channel) =>
     answer.parse(
-      await typedClients((method, request) => channel.call(method, request, { timeoutMs })).auth.authenticate(
-        login,
-      ),
+      await typedClients((method, request) =>
+        channel.call(method, request, { timeoutMs, patient }),
+      ).auth.authenticate(login),
     ).token
   try {
     return await through(asked)

@@ -1,5 +1,6 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import type { OwnHost } from '../../host/ssh/own-host.ts'
@@ -12,7 +13,7 @@ import {
 } from '../../host/ssh/race.ts'
 
 /** Returns `undefined` if there is no SSH to the host. */
-export type FindOwnHost = () => Promise<OwnHost | undefined>
+type FindOwnHost = () => Promise<OwnHost | undefined>
 
 /** A failure to connect, with what the worker's own attempt gave. */
 export interface NoWay {
@@ -37,7 +38,7 @@ export interface MemberDialer {
 const workersLeadMs = 250
 const hostsLeadMs = 1000
 /** A call that may take an hour does not wait that long for its connection. */
-const longestWaitMs = 10_000
+const longestWaitMs = timeoutsOf().patient
 
 export function partsOf(url: string) {
   const { protocol, host: authority, hostname, port } = new URL(url)

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
@@ -47,7 +48,11 @@ export const downgrade = defineAction({
   run: async (asked, context) => {
     const { action } = asked
     const { endpoint, downgradeTo: before, target } = await plannedDowngrade(asked, context)
-    const options = { timeoutMs: answerMs, signal: context.signal }
+    // Longer than etcd's own timeout for this call, so that etcd's error arrives first.
+    const options = {
+      timeoutMs: timeoutsOf(context.inventory.clusters[cluster]).agreement,
+      signal: context.signal,
+    }
     if (action === 'validate') {
       if (before !== target) await endpoint.downgrade(action, target, options)
       return { downgradeTo: before, changed: false }
@@ -102,9 +107,6 @@ async function currentDowngrade(context: ActionContext, name: string) {
 function isDone({ words }: EtcdError, action: Input['action']): boolean {
   return words.includes(action === 'cancel' ? 'no inflight downgrade' : 'downgrade job in progress')
 }
-
-/** Longer than etcd's own timeout for this call, so that etcd's error arrives first. */
-const answerMs = 15_000
 
 /** Checks the result of a call that was not answered. */
 async function settle(context: ActionContext, { cluster, action }: Input, target: string, cause: EtcdError) {

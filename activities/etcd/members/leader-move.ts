@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { leaderMoved } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
@@ -82,12 +83,13 @@ function newLeader(cluster: string, from: string, context: ActionContext): Promi
     const { leader } = await look(cluster, context)
     return leader === '' || leader === from ? undefined : leader
   }
+  const timeoutMs = timeoutsOf(context.inventory.clusters[cluster]).agreement
   return until(moved, {
-    timeoutMs: 15_000,
+    timeoutMs,
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `The members of ${cluster} still do not agree on a new leader, 15 s after ${from} was asked to give up the leadership. Nothing else was changed. Check the members, then retry.`,
+        `The members of ${cluster} still do not agree on a new leader, ${timeoutMs / 1000} s after ${from} was asked to give up the leadership. Nothing else was changed. Check the members, then retry.`,
       ),
   })
 }

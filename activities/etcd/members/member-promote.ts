@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { memberPromoted } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
@@ -246,12 +247,13 @@ async function serves({ voices, name }: Learner, entry: EtcdMember): Promise<voi
   const host = hostOfPeer(cluster, entry)
   if (host === undefined) return
   const endpoint = context.cluster(cluster.name).endpoint(host)
+  const timeoutMs = 2 * timeoutsOf(cluster).agreement
   await until(() => ifAnswered(endpoint.readThroughQuorum({ signal: context.signal })), {
-    timeoutMs: 30_000,
+    timeoutMs,
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `${name} is a voter now, but has served no read for 30 s. It weakens the quorum. Start it, or remove it.`,
+        `${name} is a voter now, but has served no read for ${timeoutMs / 1000} s. It weakens the quorum. Start it, or remove it.`,
       ),
   })
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { memberMoved } from '../../../dsl/inventory/cluster-model.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
@@ -152,9 +153,11 @@ async function seenByAll(
     const lists = await readEveryMembership(context.cluster(cluster.name), hosts, { signal })
     return lists.length > 0 && lists.every(shows) ? true : undefined
   }
+  const timeoutMs = timeoutsOf(cluster).agreement
   await until(agreed, {
-    timeoutMs: 15_000,
+    timeoutMs,
     signal,
-    overdue: () => new ActionError(`${change}, but some other members do not show it after 15 s.`),
+    overdue: () =>
+      new ActionError(`${change}, but some other members do not show it after ${timeoutMs / 1000} s.`),
   })
 }

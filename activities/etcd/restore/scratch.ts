@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { PassThrough } from 'node:stream'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
@@ -76,10 +77,19 @@ export async function withScratchEtcd<Result>(
     const [url = '', keys = ''] = await Promise.race([ready, ended])
     const opened = (channel = await channelTo(context, cluster, host, { url, keys }))
     return await use({
-      endpoint: etcdEndpoint({ host: name, url, channel, clusterVersion: async () => undefined }),
+      endpoint: etcdEndpoint({
+        host: name,
+        url,
+        channel,
+        clusterVersion: async () => undefined,
+        timeouts: timeoutsOf(cluster),
+      }),
       async refusesLogin() {
         const login =
-          cluster.auth && tokenKeeper(cluster.name, cluster.auth, () => []).renew(opened, undefined, 10_000)
+          cluster.auth &&
+          tokenKeeper(cluster.name, cluster.auth, () => []).renew(opened, undefined, {
+            timeoutMs: timeoutsOf(cluster).patient,
+          })
         const refusal = await login?.catch((error: unknown) => error)
         return refusal instanceof EtcdError && refusal.code === 'wrongPassword'
       },

@@ -49,7 +49,6 @@ export async function callMarks(
   const exited = await host.exec({
     argv: ['sh', '-c', script, 'marks', ...words],
     privileged: true,
-    timeoutMs: 10_000,
     ...(mode === 'look' && { reads: true }),
   })
   if (exited.code === 0) return marksIn(exited.stdout, host.name)

@@ -12,7 +12,7 @@ export async function findUnbindable(
   addresses: readonly string[],
 ): Promise<readonly { readonly address: string; readonly why: string }[]> {
   const argv = ['sh', '-c', script, 'sh', `${binDir}/etcd`, ...new Set(addresses)]
-  const { stdout } = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 20_000 })
+  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
   return stdout.split('\n').flatMap((line) => {
     const [, address, why] = /^(\S+) (.*)$/.exec(line) ?? []
     return address === undefined || why === undefined ? [] : [{ address, why }]

@@ -1,6 +1,7 @@
 import { constants } from 'node:os'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
 import type { Route } from './race.ts'
@@ -46,7 +47,6 @@ const keptBytes = 1024 * 1024
  * channel closed.
  */
 const sessions = 6
-const loginLimitMs = 60_000
 const refusedPauseMs = 50
 const refusedLimitMs = 5_000
 
@@ -73,7 +73,7 @@ export class Connection {
     this.host = host
     this.#first = first
     this.#logIn = logIn
-    const limit = { timeoutMs: loginLimitMs }
+    const limit = { timeoutMs: interactiveLoginMs }
     this.#sudo = new Sudo(host, {
       run: async (argv) => this.#finish(await this.#channel(argv, undefined), limit),
       runAsRoot: async (argv, needs) => this.#finish(await this.#channel(argv, needs), limit),
@@ -176,8 +176,8 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         channel.close()
-        reject(this.#loginError(`did not end within ${loginLimitMs / 1000} s`, stdout.text()))
-      }, loginLimitMs)
+        reject(this.#loginError(`did not end within ${interactiveLoginMs / 1000} s`, stdout.text()))
+      }, interactiveLoginMs)
       channel.on('error', () => {}).on('data', (chunk: Buffer) => stdout.push(chunk))
       channel.once('close', (status?: number | null) => {
         clearTimeout(timer)

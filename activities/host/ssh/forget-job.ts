@@ -11,7 +11,6 @@ export async function forgetJob(host: RemoteHost, key: string): Promise<void> {
   await host.exec({
     argv: ['sh', '-c', script, 'forget', directory, host.name],
     privileged: true,
-    timeoutMs: 10_000,
   })
 }
 

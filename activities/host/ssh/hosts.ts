@@ -1,4 +1,5 @@
 import { PassThrough, Transform } from 'node:stream'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import type { OwnHost } from './own-host.ts'
@@ -6,7 +7,7 @@ import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
 import { JobFailed, runJob, whyFull } from './job.ts'
-import { type SshChannel, ConnectionLost, type ConnectSettings, defaultConnectSettings } from './login.ts'
+import { type SshChannel, ConnectionLost, type ConnectSettings } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 import type { RemoteCommand, Exited, JobOptions, RemoteHost } from './remote-host.ts'
@@ -69,7 +70,7 @@ export interface Hosts {
 /** Gives access to all hosts of an inventory, with one shared connection per host. The caller closes it. */
 export function createHosts(inventory: Inventory, options: HostsOptions = {}): Hosts {
   const { reconnectMs = 60_000, ...connecting } = options
-  const pool = new ConnectionPool(inventory, { ...defaultConnectSettings, ...connecting })
+  const pool = new ConnectionPool(inventory, connecting)
   const shared: Shared = { pool, reconnectMs, workDirs: new Map() }
   const recent: RecentFailures = new Map()
   return {
@@ -112,7 +113,9 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
-    const { stdin = '', timeoutMs = 30_000, reads, prints } = command
+    const { stdin = '', reads, prints } = command
+    const least = this.host.timeouts?.sshCommand ?? 0
+    const timeoutMs = Math.max(command.timeoutMs ?? timeoutsOf(this.host).sshCommand, least)
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
     return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints }, () =>
@@ -144,7 +147,8 @@ export class SshHost implements RemoteHost {
   }
 
   async #makeWorkDir(): Promise<void> {
-    const run = (...argv: readonly string[]) => this.runWithRetry(argv, { timeoutMs: 30_000 })
+    const run = (...argv: readonly string[]) =>
+      this.runWithRetry(argv, { timeoutMs: timeoutsOf(this.host).sshCommand })
     const owner = (await run('sh', '-c', ownerScript, 'workDir', this.workDir)).stdout.trim()
     if (owner === '') return
     const { code, stderr } = await run(...sudo, 'sh', '-c', workDirScript, 'workDir', this.workDir, owner)

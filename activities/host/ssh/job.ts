@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { SshRunOptions, SshResult } from './connection.ts'
@@ -282,6 +283,8 @@ const noJob: JobEnd = { kind: 'none', n: 0, code: -1, stdout: '', stderr: '' }
  */
 async function markFailure(host: JobHost, { attempt }: JobRequest, dir: string): Promise<void> {
   await rightsOfJobs(host)
-    .then((rights) => host.run([...rights, ...markReported(dir, attempt ?? '-')], { timeoutMs: 10_000 }))
+    .then((rights) =>
+      host.run([...rights, ...markReported(dir, attempt ?? '-')], { timeoutMs: timeoutsOf().patient }),
+    )
     .catch(() => {})
 }

@@ -1,4 +1,6 @@
 import type { Duplex, Readable } from 'node:stream'
+import type { Host } from '../../../dsl/inventory/inventory.ts'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 
@@ -14,10 +16,11 @@ export interface ConnectSettings {
   readonly onGreeting?: () => void
 }
 
-export const defaultConnectSettings: ConnectSettings = {
-  connectTimeoutMs: 10_000,
-  keepaliveIntervalMs: 2_000,
-  keepaliveCount: 3,
+/** A connection counts as dead a little before a new login would have timed out. */
+export function connectSettingsOf(host: Host): ConnectSettings {
+  const [connectTimeoutMs, keepaliveIntervalMs] = [timeoutsOf(host).sshLogin, 2000]
+  const keepaliveCount = Math.max(1, Math.floor(connectTimeoutMs / keepaliveIntervalMs) - 2)
+  return { connectTimeoutMs, keepaliveIntervalMs, keepaliveCount }
 }
 
 /**

@@ -5,6 +5,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError, RefusedError } from '../../common/failure.ts'
 import { packageRoot } from '../../common/package-root.ts'
@@ -14,9 +15,6 @@ import { type ConnectSettings, Login, LoginRefused } from './login.ts'
 import { MasterClient } from './master-client.ts'
 import { typed } from './quote.ts'
 import { describeHost, sshWords } from './ssh-words.ts'
-
-/** A person may have to touch a hardware key. */
-const loginLimitMs = 60_000
 
 /**
  * Logs in with this machine's `ssh`, as a control master that only this process uses. Throws `InputError` without
@@ -133,9 +131,9 @@ class Master {
         resolve(listens)
       }
       const timer = setTimeout(() => {
-        this.#note(`The login did not end within ${loginLimitMs / 1000} s.`)
+        this.#note(`The login did not end within ${interactiveLoginMs / 1000} s.`)
         end(false)
-      }, loginLimitMs)
+      }, interactiveLoginMs)
       this.#onLine = (line) => {
         if (line.startsWith('debug1: Remote protocol version')) onGreeting?.()
         if (existsSync(path)) end(true)

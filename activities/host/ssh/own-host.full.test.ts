@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
 import type { Cluster, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
@@ -15,7 +15,6 @@ import { unrecorded } from '../../engine/action/record.ts'
 import { hostNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../../etcd/client/look-up.ts'
 import { createDialer } from '../../etcd/client/way.ts'
-import { defaultConnectSettings } from './login.ts'
 import { ownHost } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 
@@ -133,7 +132,7 @@ test('a proxy of ssh that is slower than the first question does not make a memb
 test('a login that ends just within the time of a question does not make a member unknown', async () => {
   const a = behindGate('a')
   const inventory = { ...lab.inventory, hosts: { ...lab.inventory.hosts, a } }
-  const pool = new ConnectionPool(inventory, defaultConnectSettings)
+  const pool = new ConnectionPool(inventory)
   closers.push(() => pool.close())
   const own = ownHost(pool, inventory, a, new Map())
   let timeIsOver = (): void => undefined
@@ -198,18 +197,49 @@ test('a frozen member is known as frozen, on a new and on an old connection', as
   await eventually(() => old.status())
 }, 30_000)
 
+test.each([
+  ['directly', clientOf.bind(undefined, {})],
+  ['through SSH', throughSsh],
+])(
+  'a member that pauses beyond the first try has answered: %s',
+  async (_, client) => {
+    const a = client({ ...etcd.inventory, timeouts: { read: 500 } }).endpoint('a')
+    await eventually(() => a.status())
+    etcd.signal('a', 'SIGSTOP')
+    const onRetry = jest.fn(() => void setTimeout(() => etcd.signal('a', 'SIGCONT'), 1500))
+    expect(await a.readThroughQuorum({ onRetry })).toMatchObject({ revision: expect.any(Number) })
+    expect(onRetry).toHaveBeenCalledTimes(1)
+  },
+  30_000,
+)
+
+test('a member that stays silent is frozen after one longer try, and gets another only after it has answered', async () => {
+  const a = clientOf({}, { ...etcd.inventory, timeouts: { read: 500, retry: 700 } }).endpoint('a')
+  const onRetry = jest.fn()
+  for (const round of [1, 2]) {
+    await eventually(() => a.status())
+    etcd.signal('a', 'SIGSTOP')
+    await expect(a.status({ onRetry })).rejects.toMatchObject({ code: 'noAnswerInTime' })
+    await expect(a.status({ onRetry })).rejects.toMatchObject({ silence: 'frozen' })
+    expect(onRetry).toHaveBeenCalledTimes(round)
+    etcd.signal('a', 'SIGCONT')
+  }
+}, 30_000)
+
 test('a member whose SSH link goes silent is unknown, not frozen', async () => {
   const link = await proxyTo(hostNamed(lab.inventory, 'a').ssh.port)
   const knownHosts = join(directory, 'known_hosts')
   writeFileSync(knownHosts, `[127.0.0.1]:${link.port} ${lab.processes['a']?.publicKey}\n`)
   closers.push(() => link.close())
-  const a = clientOf({ a: behindGate('a', { port: link.port, knownHosts }) }).endpoint('a')
-  await a.status()
+  const a = clientOf(
+    { a: behindGate('a', { port: link.port, knownHosts }) },
+    { ...etcd.inventory, timeouts: { read: 500 } },
+  ).endpoint('a')
+  await eventually(() => a.status())
   link.freeze()
-  await expect(a.status({ timeoutMs: 300 })).rejects.toMatchObject({
-    code: 'noAnswerInTime',
-    silence: 'unknown',
-  })
+  const onRetry = jest.fn()
+  await expect(a.status({ onRetry })).rejects.toMatchObject({ code: 'noAnswerInTime', silence: 'unknown' })
+  expect(onRetry).not.toHaveBeenCalled()
 }, 30_000)
 
 test('a change that had no answer is not sent again', async () => {

@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { cached } from '../../../dsl/util/cached.ts'
@@ -108,7 +109,10 @@ async function connectOn(
       }
     }
   const addresses = alone && !isLoopback(address) ? [address, '127.0.0.1', '::1'] : [address]
-  const result = await firstReached(addresses.map(at), { leadMs: 500, timeoutMs: 10_000 })
+  const result = await firstReached(addresses.map(at), {
+    leadMs: 500,
+    timeoutMs: timeoutsOf(connection.host).patient,
+  })
   const failed = failures.get(address)
   if ('stream' in result || failed === undefined || outer.aborted) return result
   // The host's own firewall may refuse too, so its table of sockets decides.
@@ -130,6 +134,10 @@ cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -Eq "^ *[0-9]+: [0-9A-F]+:$1
 async function listensOn(connection: Connection, port: number, signal: AbortSignal) {
   const hex = port.toString(16).toUpperCase().padStart(4, '0')
   const argv = ['sh', '-c', listensScript, 'quorate-listens', hex]
-  const { code } = await connection.run(argv, { reads: true, timeoutMs: 10_000, signal })
+  const { code } = await connection.run(argv, {
+    reads: true,
+    timeoutMs: timeoutsOf(connection.host).patient,
+    signal,
+  })
   return code === 0 ? 'yes' : code === 1 ? 'no' : 'unknown'
 }

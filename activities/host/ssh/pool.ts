@@ -2,14 +2,14 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { InputError } from '../../common/failure.ts'
 import { hostNamed } from '../../common/look-up.ts'
 import { Connection } from './connection.ts'
-import type { ConnectSettings } from './login.ts'
+import { type ConnectSettings, connectSettingsOf } from './login.ts'
 import { logInWithOpenSsh } from './openssh-login.ts'
 import { logInWithSsh2 } from './ssh2-login.ts'
 
 /** Shares one connection per host. Opens it on first use, and again after it broke. */
 export class ConnectionPool {
   readonly #inventory: Inventory
-  readonly #settings: ConnectSettings
+  readonly #settings: Partial<ConnectSettings>
   readonly #connections = new Map<string, Promise<Connection>>()
   /** The hosts whose SSH server has greeted, and whose login is not over. */
   readonly #greeted = new Set<string>()
@@ -19,7 +19,7 @@ export class ConnectionPool {
   readonly #loggedInMs = new Map<string, number>()
   #closed = false
 
-  constructor(inventory: Inventory, settings: ConnectSettings) {
+  constructor(inventory: Inventory, settings: Partial<ConnectSettings> = {}) {
     this.#inventory = inventory
     this.#settings = settings
   }
@@ -76,7 +76,7 @@ export class ConnectionPool {
     const via = bastion === undefined || openssh ? undefined : await this.connection(bastion)
     let over = false
     const onGreeting = () => void (over || this.#greeted.add(host.name))
-    const settings = { ...this.#settings, onGreeting }
+    const settings = { ...connectSettingsOf(host), ...this.#settings, onGreeting }
     const logIn = () =>
       openssh ? logInWithOpenSsh(this.#inventory.hosts, host, settings) : logInWithSsh2(host, via, settings)
     try {

@@ -64,10 +64,12 @@ export function firstReached(
         })
     }
     const expire = async (): Promise<void> => {
+      // After a pause of this process, its timers fire before it reads what has arrived meanwhile.
+      const pausedMs = Math.min(timeoutMs, Math.max(0, Date.now() - dueMs))
       const extended = await extend?.().catch(() => false)
-      if (extended === true && !over.signal.aborted) limit = setTimeout(giveUp, timeoutMs)
-      else giveUp()
+      if (!over.signal.aborted) limit = setTimeout(giveUp, extended === true ? timeoutMs : pausedMs)
     }
+    const dueMs = Date.now() + timeoutMs
     let limit = setTimeout(() => void expire(), timeoutMs)
     startNext()
   })

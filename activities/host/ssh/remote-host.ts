@@ -39,7 +39,7 @@ export interface RemoteCommand {
   readonly prints?: 'data'
   /** For `exec`: uses sudo if `ssh.sudo` is set. A job always does. */
   readonly privileged?: boolean
-  /** For `exec`. Default 30 s. A job has no timeout. */
+  /** For `exec`. Default `timeouts.sshCommand`, which also wins if the inventory sets it longer. A job has no timeout. */
   readonly timeoutMs?: number
 }
 

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { connect as connectTcp } from 'node:net'
 import type { Duplex } from 'node:stream'
 import ssh2, { type ConnectConfig, type ServerHostKeyAlgorithm } from 'ssh2'
+import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { type Contender, firstReached } from './race.ts'
@@ -119,13 +120,29 @@ function authenticate(
     const fail = (cause: Error): void => {
       // After a key that the agent does not sign with, ssh2 tries the next.
       if (levelOf(cause) === 'agent') return
+      clearTimeout(timer)
       socket.destroy()
       reject(refusal ?? connectError(host, credentials.keys, cause))
     }
+    let timer = setTimeout(
+      fail,
+      settings.connectTimeoutMs,
+      new Error('Timed out while waiting for handshake'),
+    )
+    // The host has answered by then, and the agent may ask a person before it signs.
+    credentials.keys.onAgent(() => {
+      clearTimeout(timer)
+      const late = `The login with the SSH agent did not end within ${interactiveLoginMs / 1000} s. Confirm the key if the agent asks.`
+      timer = setTimeout(
+        () => fail((refusal = new LoginRefused(`Host ${describeHost(host)}: ${late}`))),
+        interactiveLoginMs,
+      )
+    })
     // The client may emit several errors, and an error without a listener ends the process.
     client.on('error', fail)
     client.once('close', () => fail(new Error('the host closed the connection')))
     client.once('ready', () => {
+      clearTimeout(timer)
       client.removeAllListeners('error').removeAllListeners('close')
       resolve(loginOver(client, socket))
     })
@@ -172,7 +189,7 @@ function clientConfig(
   return {
     username: host.ssh.user,
     authHandler: [...keys.methods],
-    readyTimeout: settings.connectTimeoutMs,
+    readyTimeout: 0,
     keepaliveInterval: settings.keepaliveIntervalMs,
     keepaliveCountMax: settings.keepaliveCount,
     algorithms: { serverHostKey: preferKnown(types) },
@@ -257,11 +274,11 @@ const levelOf = (error: Error): unknown => ('level' in error ? error.level : und
 const otherTransport =
   'If `ssh` logs in there, set ssh.transport: openssh, which uses your SSH configuration.'
 
-function connectError(host: Host, { named }: UserKeys, cause: Error): ActionError {
+function connectError(host: Host, keys: UserKeys, cause: Error): ActionError {
   const shown = `Host ${describeHost(host)}`
   if (levelOf(cause) === 'client-authentication' || /Too many authentication failures/.test(cause.message))
     return new LoginRefused(
-      `${shown}: login failed with ${named}. Add the public half of a key to ~/.ssh/authorized_keys of ${host.ssh.user}, ` +
+      `${shown}: login failed with ${keys.named()}. Add the public half of a key to ~/.ssh/authorized_keys of ${host.ssh.user}, ` +
         `or correct ssh.user and ssh.identity. ${otherTransport}`,
       { cause },
     )

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { programText } from '../../common/program-text.ts'
@@ -131,8 +132,6 @@ export function sudoArgv(argv: readonly string[], { terminal, password }: SudoNe
   ]
 }
 
-const answerLimitMs = 60_000
-
 /** Sends the password only when sudo asks for it, and only once. */
 function answerSudo(host: Host, channel: SshChannel, password: string | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -169,8 +168,8 @@ function answerSudo(host: Host, channel: SshChannel, password: string | undefine
         end(asked ? new WrongPassword(message) : new ActionError(message))
       })
     }
-    const late = () => end(new ActionError(`${who} did not answer within ${answerLimitMs / 1000} s.`))
-    const timer = setTimeout(late, answerLimitMs)
+    const late = () => end(new ActionError(`${who} did not answer within ${interactiveLoginMs / 1000} s.`))
+    const timer = setTimeout(late, interactiveLoginMs)
     channel
       .on('error', () => {})
       .stderr.on('data', take)

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import ssh2, { type AnyAuthMethod, type IdentityCallback, type ParsedKey } from 'ssh2'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { InputError } from '../../common/failure.ts'
@@ -13,7 +14,9 @@ import { describeHost } from './ssh-words.ts'
 export interface UserKeys {
   readonly methods: readonly AnyAuthMethod[]
   /** Names them for a message: `the key FILE and the 2 keys of the SSH agent`. */
-  readonly named: string
+  named(): string
+  /** Calls `listener` when a login turns to the SSH agent. */
+  onAgent(listener: () => void): void
 }
 
 /**
@@ -22,19 +25,31 @@ export interface UserKeys {
  */
 export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> {
   const { user: username, identity } = host.ssh
-  const [key, agent] = await Promise.all([keyInFile(host), withAgent ? agentOf(identity) : undefined])
-  if (key instanceof Error && agent === undefined) throw key
-  const ofAgent =
-    agent && `the ${agent.keys.length === 1 ? 'key' : `${agent.keys.length} keys`} of the SSH agent`
+  const path = withAgent ? process.env['SSH_AUTH_SOCK'] : undefined
+  const agent = path ? new ListedAgent(path, host) : undefined
+  const key = await keyInFile(host)
+  const late = `the SSH agent did not answer within ${timeoutsOf(host).sshLogin / 1000} s`
+  if (key instanceof Error) {
+    await agent?.listed
+    if (agent && agent.keys === undefined)
+      throw new LoginRefused(
+        `Host ${describeHost(host)}: ${late}. Check it with \`ssh-add -l\`, or raise timeouts.sshLogin in the inventory.`,
+      )
+    if (!agent?.keys?.length) throw key
+  }
   return {
     methods: [
       ...(key instanceof Error ? [] : [{ type: 'publickey', username, key } as const]),
       ...(agent === undefined ? [] : [{ type: 'agent', username, agent } as const]),
     ],
-    named:
-      key instanceof Error
-        ? `${ofAgent}, and ${identity} is not usable`
-        : `the key ${identity}${ofAgent === undefined ? '' : ` and ${ofAgent}`}`,
+    named() {
+      const count = agent?.keys?.length ?? 0
+      const ofAgent = `the ${count === 1 ? 'key' : `${count} keys`} of the SSH agent`
+      if (key instanceof Error) return `${ofAgent}, and ${identity} is not usable`
+      if (agent && agent.keys === undefined) return `the key ${identity}, and ${late}`
+      return count === 0 ? `the key ${identity}` : `the key ${identity} and ${ofAgent}`
+    },
+    onAgent: (listener) => void (agent && (agent.onWait = listener)),
   }
 }
 
@@ -68,31 +83,34 @@ async function keyInFile(host: Host): Promise<ParsedKey | Error> {
   )
 }
 
-/** The agent, with the keys that it had a moment ago. */
+/** The SSH agent. A login waits for its keys only if the key file does not do. */
 class ListedAgent extends ssh2.OpenSSHAgent {
-  keys: ParsedKey[] = []
+  /** Undefined while the agent has not answered. */
+  keys: ParsedKey[] | undefined
+  /** Resolves when it has answered, or has timed out. */
+  readonly listed: Promise<void>
+  onWait = (): void => undefined
 
-  override getIdentities(done: IdentityCallback<ParsedKey>): void {
-    done(undefined, this.keys)
+  constructor(path: string, host: Host) {
+    super(path)
+    this.listed = this.#list(host)
   }
-}
 
-const agentLimitMs = 2000
+  /** The key of `identity` comes first, because sshd allows six tries. */
+  async #list(host: Host): Promise<void> {
+    const own = await readFile(host.ssh.identity.replace(/(?:\.pub)?$/, '.pub'), 'latin1').catch(() => '')
+    const rank = (key: ParsedKey): number => (own.includes(key.getPublicSSH().toString('base64')) ? 0 : 1)
+    const keys = await new Promise<readonly ParsedKey[] | undefined>((resolve) => {
+      setTimeout(resolve, timeoutsOf(host).sshLogin, undefined).unref()
+      super.getIdentities((_error, all = []) => resolve(all.filter(isParsed)))
+    })
+    this.keys = keys?.toSorted((one, other) => rank(one) - rank(other))
+  }
 
-/** Undefined if no agent with keys answers. The key of `identity` comes first, because sshd allows six tries. */
-async function agentOf(identity: string): Promise<ListedAgent | undefined> {
-  const path = process.env['SSH_AUTH_SOCK']
-  if (!path) return undefined
-  const keys = await new Promise<readonly ParsedKey[]>((resolve) => {
-    setTimeout(resolve, agentLimitMs, []).unref()
-    new ssh2.OpenSSHAgent(path).getIdentities((_error, all = []) => resolve(all.filter(isParsed)))
-  })
-  if (keys.length === 0) return undefined
-  const own = await readFile(identity.replace(/(?:\.pub)?$/, '.pub'), 'latin1').catch(() => '')
-  const rank = (key: ParsedKey): number => (own.includes(key.getPublicSSH().toString('base64')) ? 0 : 1)
-  return Object.assign(new ListedAgent(path), {
-    keys: keys.toSorted((one, other) => rank(one) - rank(other)),
-  })
+  override getIdentities(give: IdentityCallback<ParsedKey>): void {
+    this.onWait()
+    void this.listed.then(() => give(undefined, this.keys ?? []))
+  }
 }
 
 const isParsed = (key: unknown): key is ParsedKey =>

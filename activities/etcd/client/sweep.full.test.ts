@@ -1,0 +1,49 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
+import { eventually } from '../../../test/support/until.ts'
+import { createEtcdPool } from './pool.ts'
+import { sweep } from './sweep.ts'
+
+let etcd: EtcdProcesses
+const pool = createEtcdPool()
+const cluster = () => ({ ...etcd.inventory, timeouts: { read: 1000 } })
+const ask = () => sweep(cluster(), pool.cluster(cluster()))
+
+beforeAll(async () => {
+  etcd = await startEtcd({ size: 3 })
+}, 60_000)
+
+afterAll(async () => {
+  pool.close()
+  await etcd.end()
+})
+
+test('a leader that pauses is slow and not down, and all answers are from after the election', async () => {
+  const leader = await eventually(async () => {
+    const seats = await ask()
+    expect(seats).toMatchObject(seats.map(() => ({ reads: true, retried: false })))
+    return seats.find(({ status }) => status?.leader === status?.memberId)?.host ?? ''
+  })
+  const other = pool.cluster(cluster()).endpoint(leader === 'a' ? 'b' : 'a')
+  const before = await other.status()
+  etcd.signal(leader, 'SIGSTOP')
+  const asked = ask()
+  // The first try of the sweep is over when this one is.
+  await expect(pool.cluster(cluster()).endpoint(leader).status({ timeoutMs: 1200 })).rejects.toBeDefined()
+  await eventually(async () => expect(['0', before.leader]).not.toContain((await other.status()).leader))
+  etcd.signal(leader, 'SIGCONT')
+  const seats = await asked
+  expect(seats.map(({ failure }) => failure)).toEqual([undefined, undefined, undefined])
+  expect(new Set(seats.map(({ status }) => status?.leader)).size).toBe(1)
+  const paused = seats.find(({ host }) => host === leader)
+  expect(paused).toMatchObject({ retried: true, reads: true, clusterVersion: '3.6.0' })
+  expect(paused?.answerMs).toBeGreaterThan(1000)
+}, 60_000)
+
+test('a member without a leader ends the second try of a read at once', async () => {
+  await Promise.all([etcd.stop('b'), etcd.stop('c')])
+  const a = pool.cluster(cluster()).endpoint('a')
+  await eventually(async () => expect((await a.status()).leader).toBe('0'))
+  await expect(a.readThroughQuorum()).rejects.toMatchObject({ code: 'noLeader' })
+  expect((await a.members(false)).members).toHaveLength(3)
+}, 60_000)
