@@ -135,7 +135,6 @@ export function isUnreachable(error: unknown): boolean {
   return isGrpcServiceError(error) && UNANSWERED.has(error.code)
 }
 
-const CONNECT_TIMEOUT_MS = 5_000
 const ANSWER_TIMEOUT_MS = 10_000
 const POLLER_FRESH_SECONDS = 75
 /** gRPC: deadline exceeded, unavailable. */
@@ -164,7 +163,7 @@ async function connect(
 ): Promise<Connection> {
   const probe = lazyConnection({ ...options, address, interceptors: [] }, proxy)
   try {
-    await probe.withDeadline(Date.now() + CONNECT_TIMEOUT_MS, () => probe.workflowService.getSystemInfo({}))
+    await probe.withDeadline(Date.now() + ANSWER_TIMEOUT_MS, () => probe.workflowService.getSystemInfo({}))
   } catch (error) {
     throw unreachable(address, error)
   } finally {

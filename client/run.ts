@@ -46,6 +46,8 @@ export interface RunSnapshot extends RunSummary {
   readonly version?: string
   /** The worker's answer. Missing while no worker answers. */
   readonly status?: RunStatus
+  /** `status` is missing although a worker works on the run: its history grows, or a step sends heartbeats. */
+  readonly busy?: true
   /** The progress of long actions: `1.2 GiB of 3 GiB`. */
   readonly progress: readonly ActionProgress[]
   /** The latest state of the cluster's members. */
@@ -128,17 +130,19 @@ export async function describeRun(
   const summary = summaryOf(description)
   const version = versionOf(description)
   const known = before?.version === version ? before.status : undefined
-  const [status, ending] = await Promise.all([
+  const [answer, ending] = await Promise.all([
     known ??
       (summary.open
         ? askOpenRun(connection, description)
         : queryRun<RunStatus>(connection, id, 'status', endedTimeoutMs)),
     summary.open ? undefined : connection.ask(() => readEnding(handle)),
   ])
+  const status = answer === 'busy' ? undefined : answer
   const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
   return {
     ...summary,
     version,
+    ...(answer === 'busy' && { busy: true }),
     ...(recovery !== undefined && { recovery }),
     ...(connection.ui !== undefined && { link: connection.ui.run(id) }),
     ...(status !== undefined && {
@@ -158,23 +162,32 @@ const versionOf = ({ runId, historyLength }: WorkflowExecutionDescription): stri
 
 /**
  * A query waits for the task that a worker has in hand, and may fail when the run continues as new. So it is sent again
- * while a worker has a task or the history grows, for as long as one task may take.
+ * with more patience while a worker has a task or makes progress, for as long as one task may take.
  */
 async function askOpenRun(
   connection: TemporalConnection,
   before: WorkflowExecutionDescription,
   untilMs = Date.now() + workflowTaskTimeout,
-): Promise<RunStatus | undefined> {
+  timeoutMs = openTimeoutMs,
+): Promise<RunStatus | 'busy' | undefined> {
   const { workflowId } = before
   const askedMs = Date.now()
-  const status = await queryRun<RunStatus>(connection, workflowId, 'status', openTimeoutMs)
-  if (status !== undefined || Date.now() > untilMs) return status
+  const status = await queryRun<RunStatus>(connection, workflowId, 'status', timeoutMs)
+  if (status !== undefined) return status
   // A query that fails at once must leave the worker time to take the next task.
   await sleep(Math.max(0, askedMs + 1000 - Date.now()))
   const now = await connection.ask(() => connection.client.workflow.getHandle(workflowId).describe())
-  const isAtWork = Boolean(now.raw.pendingWorkflowTask?.startedTime) || versionOf(now) !== versionOf(before)
-  return isAtWork ? askOpenRun(connection, now, untilMs) : undefined
+  const progresses = versionOf(now) !== versionOf(before) || lastHeartbeatOf(now) > lastHeartbeatOf(before)
+  if (Date.now() > untilMs) return progresses ? 'busy' : undefined
+  const isAtWork = progresses || Boolean(now.raw.pendingWorkflowTask?.startedTime)
+  return isAtWork ? askOpenRun(connection, now, untilMs, Math.min(2 * timeoutMs, endedTimeoutMs)) : undefined
 }
+
+const lastHeartbeatOf = ({ raw }: WorkflowExecutionDescription): number =>
+  Math.max(
+    0,
+    ...(raw.pendingActivities ?? []).map(({ lastHeartbeatTime }) => Number(lastHeartbeatTime?.seconds ?? 0)),
+  )
 
 /** A run that was terminated still believes that its step runs, or that it waits. */
 function asItEnded(status: RunStatus, { terminated, endedMs = 0 }: RunSummary): RunStatus {

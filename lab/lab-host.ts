@@ -106,15 +106,17 @@ export async function allOrFirstError(starts: readonly Promise<unknown>[]): Prom
 }
 
 /** The end of a log, as a clause for an error message. */
-export function logTail(file: string, lines = 8): string {
+export function logTail(file: string, fromByte = 0): string {
   let text: string
   try {
-    text = readFileSync(file, 'utf8').trimEnd()
+    text = readFileSync(file).subarray(fromByte).toString().trimEnd()
   } catch {
     return `there is no log ${file}`
   }
-  const tail = text.split('\n').slice(-lines)
-  return text === '' ? `its log ${file} is empty` : `its log ${file} ends with:\n${tail.join('\n')}`
+  const tail = text.split('\n').slice(-8)
+  return text === ''
+    ? `it has written nothing to its log ${file}`
+    : `its log ${file} ends with:\n${tail.join('\n')}`
 }
 
 const SSH_START_TIMEOUT_MS = 30_000

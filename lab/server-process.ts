@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, openSync } from 'node:fs'
+import { closeSync, fstatSync, openSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { endWithParent } from './end-with-parent.ts'
 import { logTail } from './lab-host.ts'
@@ -44,6 +44,7 @@ export class ServerProcess {
   async start(): Promise<void> {
     const { program, args, environment, logFile } = this.#options
     const log = openSync(logFile, 'a')
+    const earlierBytes = fstatSync(log).size
     const child = spawn(program, args, {
       detached: true,
       env: { ...process.env, ...environment },
@@ -60,7 +61,7 @@ export class ServerProcess {
       })
     })
     try {
-      await this.#untilAnswers()
+      await this.#untilAnswers(earlierBytes)
     } catch (error) {
       await this.end('SIGKILL')
       throw error
@@ -81,15 +82,17 @@ export class ServerProcess {
     await this.start()
   }
 
-  async #untilAnswers(): Promise<void> {
+  async #untilAnswers(earlierBytes: number): Promise<void> {
     const { title, address, answers, logFile, startTimeoutMs = START_TIMEOUT_MS } = this.#options
     const deadline = Date.now() + startTimeoutMs
     while (!(await answers())) {
       if (this.pid === undefined)
-        throw new Error(`${title} did not start on ${address}: ${await this.#ended}; ${logTail(logFile)}`)
+        throw new Error(
+          `${title} did not start on ${address}: ${await this.#ended}; ${logTail(logFile, earlierBytes)}`,
+        )
       if (Date.now() > deadline)
         throw new Error(
-          `${title} did not answer on ${address} within ${startTimeoutMs / 1000} s; ${logTail(logFile)}`,
+          `${title} did not answer on ${address} within ${startTimeoutMs / 1000} s; ${logTail(logFile, earlierBytes)}`,
         )
       await sleep(50)
     }

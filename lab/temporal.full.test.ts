@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { transformSync } from '@swc/core'
 import { Client, Connection } from '@temporalio/client'
+import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { createBinaryFinder } from './programs/binaries.ts'
 import { endWithParent } from './end-with-parent.ts'
 import { isAlive } from './lock.ts'
@@ -33,6 +34,11 @@ test('runs survive a crash and a restart on the same address', async () => {
     expect(address).toMatch(/^127\.0\.0\.1:2\d{4}$/)
     expect((await fetch(server.uiUrl)).status).toBe(200)
     await startRun(address, 'before the crash')
+    // It has named no timeout, as a start in the UI.
+    const connection = await Connection.connect({ address })
+    const { raw } = await new Client({ connection }).workflow.getHandle('before the crash').describe()
+    await connection.close()
+    expect(1000 * Number(raw.executionConfig?.defaultWorkflowTaskTimeout?.seconds)).toBe(workflowTaskTimeout)
 
     await server.kill9()
     expect(server.pid()).toBeUndefined()
@@ -83,7 +89,7 @@ test('reports a server that ends at once, with the end of its log', async () => 
 test('ends a server that does not answer', async () => {
   const binary = program(`echo $$ > ${join(directory, 'pid')}; exec sleep 60`)
   const started = startTemporal({ binary, logFile: join(directory, 'log'), startTimeoutMs: 3_000 })
-  await expect(started).rejects.toThrow(/did not answer on .* within 3 s; its log .* is empty$/)
+  await expect(started).rejects.toThrow(/did not answer on .* within 3 s; it has written nothing to its log /)
   expect(isAlive(Number(readFileSync(join(directory, 'pid'), 'utf8')))).toBe(false)
 })
 

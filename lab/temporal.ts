@@ -63,6 +63,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
         ? []
         : [`--db-filename=${databaseFile}`, '--sqlite-pragma=journal_mode=WAL']),
       `--dynamic-config-value=${FREQUENT_POLLS}`,
+      `--dynamic-config-value=${LONGER_TASKS}`,
       ...(searchAttributes?.map((name) => `--search-attribute=${name}=Keyword`) ?? []),
       ...(searchAttributes ? [`--dynamic-config-value=${CACHED_ATTRIBUTES}`] : []),
     ],
@@ -99,6 +100,12 @@ const LOOPBACK = '127.0.0.1'
  * Source: Temporal, `TransferProcessorMaxPollRPS` in common/dynamicconfig/constants.go.
  */
 const FREQUENT_POLLS = 'history.transferProcessorMaxPollRPS=1000'
+
+/**
+ * The UI's form cannot set the timeout of workflow tasks, so its runs have the server's. This is `workflowTaskTimeout`.
+ * Source: Temporal, `DefaultWorkflowTaskTimeout` in common/dynamicconfig/constants.go.
+ */
+const LONGER_TASKS = 'history.defaultWorkflowTaskTimeout="30s"'
 
 /**
  * Unlike other servers, the dev server reads the names of search attributes from its database for every use. That is more

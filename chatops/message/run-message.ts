@@ -179,9 +179,11 @@ function progressNotes({
 }
 
 /** Why an open run does not proceed, and which guards are overridden. */
-function waitLines({ status, phase }: RunSnapshot): readonly Line[] {
+function waitLines({ status, phase, busy }: RunSnapshot): readonly Line[] {
   if (status === undefined)
-    return phase === 'done' ? [] : [text('No worker answers for this run. It continues when one does.')]
+    return phase === 'done' || busy
+      ? []
+      : [text('No worker answers for this run. It continues when one does.')]
   const { paused, queuedBehind, cancelRequested, view } = status
   return linesOf(
     view.overrides?.map(({ guard, by, summary }) =>

@@ -10,7 +10,12 @@ import { attributeNames } from '../../worker/monitoring/search-attributes.ts'
 import { directoriesIn } from '../files/directories-in.ts'
 import type { Up } from '../home.ts'
 import { prepareKeptRuns, reservePagePorts } from './runs.ts'
-import { startWorkerProcess, type WorkerOptions, type WorkerProcess } from './worker-process.ts'
+import {
+  READY_WITHIN_MS,
+  startWorkerProcess,
+  type WorkerOptions,
+  type WorkerProcess,
+} from './worker-process.ts'
 
 export interface ServersOptions {
   /** Contains the logs, Temporal's database and the record. Two stacks cannot share it. */
@@ -66,6 +71,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
       searchAttributes: attributeNames,
       environment: markEnvironment(marks.temporal),
       uiPort,
+      startTimeoutMs: READY_WITHIN_MS,
     }))
     if (runs !== 'none') await prepareKeptRuns(temporal.address, runs)
     const record = join(directory, 'audit', 'record.db')

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { openConnection, requireWorker } from '../../client/connection.ts'
+import { freshPollers, openConnection } from '../../client/connection.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { logTail } from '../../lab/lab-host.ts'
 import { packageRoot } from '../../lab/layout.ts'
@@ -55,8 +55,13 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
   }
   try {
     options.signal.throwIfAborted()
+    const earlierBytes = statSync(logFile(options), { throwIfNoEntry: false })?.size
     start()
-    await untilReady(options, () => ended)
+    await untilReady(
+      options,
+      () => ended,
+      () => logTail(logFile(options), earlierBytes),
+    )
     ready = true
     return { stop }
   } catch (error) {
@@ -80,7 +85,9 @@ export function onlyServer(environment: NodeJS.ProcessEnv, address: string): Nod
 
 const RESTART_AFTER_MS = 500
 const GRACE_MS = 5_000
-const READY_WITHIN_MS = 60_000
+/** A busy machine needs minutes for what takes seconds. A process that has ended is noticed at once. */
+export const READY_WITHIN_MS = 600_000
+const SLOW_AFTER_MS = 30_000
 
 const logFile = ({ directory }: WorkerOptions): string => join(directory, 'worker.log')
 
@@ -110,29 +117,27 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProc
   return child
 }
 
-async function untilReady(options: WorkerOptions, ended: () => string | undefined): Promise<void> {
-  const { address, signal } = options
+async function untilReady(
+  options: WorkerOptions,
+  ended: () => string | undefined,
+  log: () => string,
+): Promise<void> {
+  const { address, signal, say } = options
   const connection = await openConnection({ environment: onlyServer({}, address) })
   const deadline = Date.now() + READY_WITHIN_MS
+  const slow = setTimeout(say, SLOW_AFTER_MS, `The worker is still starting. Its log is ${logFile(options)}.`)
   try {
-    for (;;) {
+    for (let pauseMs = 50; ; pauseMs = Math.min(1000, pauseMs * 1.03)) {
       signal.throwIfAborted()
       const how = ended()
-      if (how !== undefined)
-        throw new Error(`The worker did not start: it ended ${how}; ${logTail(logFile(options))}`)
-      const ready = await requireWorker(connection).then(
-        () => true,
-        () => false,
-      )
-      if (ready) return
-      if (Date.now() > deadline) {
-        throw new Error(
-          `The worker was not ready within ${READY_WITHIN_MS / 1000} s; ${logTail(logFile(options))}`,
-        )
-      }
-      await sleep(50)
+      if (how !== undefined) throw new Error(`The worker did not start: it ended ${how}; ${log()}`)
+      if ((await freshPollers(connection).catch(() => [])).length > 0) return
+      if (Date.now() > deadline)
+        throw new Error(`The worker was not ready within ${READY_WITHIN_MS / 1000} s; ${log()}`)
+      await sleep(pauseMs)
     }
   } finally {
+    clearTimeout(slow)
     await connection.close()
   }
 }

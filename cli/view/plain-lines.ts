@@ -98,6 +98,7 @@ function situationOf(run: RunSnapshot, { unreachableSinceMs }: ViewOptions): str
   const { waiting } = run.status?.view ?? {}
   if (unreachableSinceMs !== undefined) return `unreachable ${unreachableSinceMs}`
   if (run.ending !== undefined) return 'ending'
+  if (run.busy) return 'busy'
   if (lacksWorker(run)) return 'no worker'
   if (waiting !== undefined) return `waiting ${waiting.sinceMs}`
   if (run.status?.paused !== undefined) return `paused ${run.status.paused.sinceMs}`

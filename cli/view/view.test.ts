@@ -211,6 +211,11 @@ describe('a run as lines', () => {
       says: 'No worker answers',
     },
     {
+      why: 'a busy worker',
+      run: { ...snapshot({ phase: 'running', steps: [] }), status: undefined, busy: true as const },
+      says: 'too busy',
+    },
+    {
       why: 'asked to cancel',
       run: snapshot({ phase: 'running', steps: [] }, { cancelRequested: true }),
       says: 'Cancelled: the run ends before its next step.',

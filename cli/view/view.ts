@@ -174,13 +174,14 @@ const ends: ReadonlySet<RunPhase | undefined> = new Set([
 /**
  * Returns true if no worker answers for an open run. A run in its last phase needs none, because it is about to close.
  */
-export const lacksWorker = ({ open, status, phase }: RunSnapshot): boolean =>
-  open && status === undefined && !ends.has(phase)
+export const lacksWorker = ({ open, status, phase, busy }: RunSnapshot): boolean =>
+  open && status === undefined && !busy && !ends.has(phase)
 
 function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: ViewOptions): readonly string[] {
   const line = (text: string) => ['', styled(text, 'yellow', colour)]
   if (unreachableSinceMs !== undefined)
     return line(`Temporal has not answered for ${elapsed(now - unreachableSinceMs)}. Retrying …`)
+  if (run.busy) return line('The run continues, but its worker is too busy to report the steps.')
   return lacksWorker(run)
     ? line('No worker answers for this run: either they are busy, or none is running (`quorate worker`).')
     : []

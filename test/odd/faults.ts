@@ -44,6 +44,7 @@ const ofOneMember: readonly Fault[] = [
   },
   {
     name: 'member-frozen',
+    decides: ['signals'],
     source: etcd(13527),
     breaks: 'member',
     fits: hasMargin,
@@ -360,6 +361,7 @@ const ofTheQuorum: readonly Fault[] = [
   },
   {
     name: 'majority-frozen',
+    decides: ['signals'],
     source: etcd(13527),
     breaks: 'quorum',
     curedBy: ['recover'],

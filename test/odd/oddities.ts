@@ -2,6 +2,7 @@ import type { Oddity } from './entry.ts'
 import { github, kubespray, manual } from './sources.ts'
 import type { Setup } from './setup.ts'
 import type { Site } from './site.ts'
+import { pauseMembers, type Slowness, starveHosts, starveWorker, throttleDisks } from './slowness.ts'
 
 /** Returns a `shape` that replaces fields of the set-up. */
 const set = (fields: Partial<Setup>) => (setup: Setup) => Object.assign(setup, fields)
@@ -421,6 +422,19 @@ const networks: readonly Oddity[] = [
   },
 ]
 
+const slow = (slowness: Slowness) => (setup: Setup) => setup.slowness.push(slowness)
+
+const loads: readonly Oddity[] = [
+  { name: 'starved-hosts', source: manual('op-guide/hardware'), shape: slow(starveHosts) },
+  { name: 'throttled-disks', source: manual('tuning'), shape: slow(throttleDisks) },
+  { name: 'pausing-members', source: manual('faq'), decides: ['signals'], shape: slow(pauseMembers) },
+  {
+    name: 'starved-worker',
+    source: 'https://docs.temporal.io/encyclopedia/detecting-activity-failures',
+    shape: slow(starveWorker),
+  },
+]
+
 export const oddities: readonly Oddity[] = [
   ...installers,
   ...disks,
@@ -430,4 +444,5 @@ export const oddities: readonly Oddity[] = [
   ...versionsAndSizes,
   ...logins,
   ...networks,
+  ...loads,
 ]

@@ -27,7 +27,7 @@ export interface Planned {
   readonly changes: readonly string[]
 }
 
-const RUN_TIMEOUT_MS = 360_000
+const RUN_TIMEOUT_MS = 600_000
 
 /** A person with a Temporal server and a worker, which serve one case after another. */
 export class Operator {
@@ -67,6 +67,11 @@ export class Operator {
 
   workerRuns(): boolean {
     return existsSync(`/proc/${this.#worker.pid()}`)
+  }
+
+  /** The processes of the worker and of Temporal. */
+  pids(): number[] {
+    return [this.#worker.pid(), this.temporal.pid()].flatMap((pid) => (pid ? [pid] : []))
   }
 
   /** Starts the worker unless it runs. It needs an inventory. */

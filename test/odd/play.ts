@@ -16,6 +16,7 @@ import {
 } from './judge.ts'
 import type { Operator } from './operator.ts'
 import { bootHosts, installCluster, Site } from './site.ts'
+import { whileSlow } from './slowness.ts'
 import { type Sight, sightText } from './witness.ts'
 
 /** The part of a case in which it failed. `set-up` and `fault` are before the first judgement. */
@@ -123,7 +124,9 @@ class Play {
   async #inspect(site: Site, before: Sight, cause?: RegExp, repeats = 2): Promise<Diagnosis> {
     this.stage = 'diagnosis'
     const beganMs = Date.now()
-    const { end, message, outputs } = await site.operator.run('etcd-inspect', { cluster: site.lab.cluster })
+    const { end, message, outputs } = await whileSlow(site, () =>
+      site.operator.run('etcd-inspect', { cluster: site.lab.cluster }),
+    )
     if (end !== 'done') raise(`etcd-inspect failed: ${message}`)
     const diagnosis = outputs as unknown as Diagnosis
     if (judgeDiagnosis(diagnosis, before, cause) === undefined) return diagnosis
@@ -147,8 +150,8 @@ class Play {
     ]
     const before = this.drawn.fault?.breaks === 'any' ? await witness.look() : seen
     const first = await footprint(before)
-    const plan = await operator.plan(procedure.runbook, inputs)
-    const start = () => operator.run(procedure.runbook, inputs)
+    const plan = await whileSlow(site, () => operator.plan(procedure.runbook, inputs))
+    const start = () => whileSlow(site, () => operator.run(procedure.runbook, inputs))
     const outcome = await (setup.written ? witness.whileWriting(start) : start())
     this.#approved.push(...outcome.approved)
     this.#wentBack = procedure.goesBack === true && before.serving.length === 0
@@ -203,7 +206,7 @@ class Play {
         await mend?.(site)
         mend = undefined
       } else {
-        const type = () => operator.type(advice)
+        const type = () => whileSlow(site, () => operator.type(advice))
         const { end, message, approved } = await (site.setup.written ? witness.whileWriting(type) : type())
         if (end !== 'done') raise(`The advised \`${advice}\` does not work: ${message}`)
         this.#approved.push(...approved)

@@ -69,6 +69,8 @@ export interface Setup {
   scripts: string[]
   /** Steps after the cluster has started. */
   afterwards: ((site: Site) => Promise<unknown>)[]
+  /** What is slow while Quorate works. Each lasts until its signal aborts. */
+  slowness: ((site: Site, signal: AbortSignal) => Promise<unknown>)[]
 }
 
 export const ordinarySetup = (): Setup => ({
@@ -109,6 +111,7 @@ export const ordinarySetup = (): Setup => ({
   written: true,
   scripts: [],
   afterwards: [],
+  slowness: [],
 })
 
 /** Returns the places of the members and spares. `addressOf` gives the address of a machine. */

@@ -1,6 +1,6 @@
 import { Context } from '@temporalio/activity'
 import type { Client } from '@temporalio/client'
-import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
+import { ApplicationFailure } from '@temporalio/common'
 import type { Action } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
@@ -55,6 +55,7 @@ import type {
 import { readPastDurations } from '../start/durations.ts'
 import { runElsewhere } from './elsewhere.ts'
 import { attemptNumber } from './hand-back.ts'
+import { isShutdown, withExplainedReason } from './interruption.ts'
 import { beginIncident, readCureFacts } from '../alerts/incidents.ts'
 import { type AroundStep, withHooks } from './step-hooks.ts'
 import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
@@ -211,7 +212,8 @@ function activityFor(
     }
   }
   return async (request) => {
-    const admitted = await withRedaction(() => gate.action(action, request))
+    // The admission asks Temporal and the record, which may be slow.
+    const admitted = await withRedaction(() => withHeartbeat(() => gate.action(action, request)))
     return withHooks(hooks, { action, request }, () => perform(request, admitted))
   }
 }
@@ -223,7 +225,7 @@ function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Contex
     id: `${workflowExecution?.runId ?? ''}.${activityId}`,
     number: attemptNumber(context.info),
     ...(timeoutMs !== undefined && { timeoutMs }),
-    signal: context.cancellationSignal,
+    signal: withExplainedReason(context.cancellationSignal),
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
@@ -253,9 +255,6 @@ async function beside(request: MonitorRequest, environment: Environment): Promis
   }
 }
 
-const isShutdown = (error: unknown): error is CancelledFailure =>
-  error instanceof CancelledFailure && error.message === 'WORKER_SHUTDOWN'
-
 async function preview(
   request: PreviewRequest,
   { catalogue, environment }: ActivityOptions,
@@ -279,7 +278,11 @@ async function withHeartbeat<Result>(work: (signal: AbortSignal) => Promise<Resu
 
 function heartbeats() {
   const context = Context.current()
-  return { signal: context.cancellationSignal, heartbeat: () => context.heartbeat() }
+  // The details of earlier attempts must stay: see `attemptNumber`.
+  return {
+    signal: context.cancellationSignal,
+    heartbeat: () => context.heartbeat(context.info.heartbeatDetails),
+  }
 }
 
 async function asInputFailure<Result>(work: () => Promise<Result>): Promise<Result> {

@@ -50,7 +50,7 @@ export const downgrade = defineAction({
     const { endpoint, downgradeTo: before, target } = await plannedDowngrade(asked, context)
     // Longer than etcd's own timeout for this call, so that etcd's error arrives first.
     const options = {
-      timeoutMs: timeoutsOf(context.inventory.clusters[cluster]).agreement,
+      timeoutMs: timeoutsOf(context.inventory.clusters[asked.cluster]).agreement,
       signal: context.signal,
     }
     if (action === 'validate') {

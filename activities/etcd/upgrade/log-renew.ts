@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { readSettings } from '../config/settings-on-host.ts'
@@ -112,7 +113,7 @@ function awaitSnapshots(
   entries: number,
 ) {
   return until(async () => ((await stillOld(left)).length === 0 ? true : undefined), {
-    timeoutMs: 15_000,
+    timeoutMs: timeoutsOf(context.inventory.clusters[cluster]).agreement,
     everyMs: 1000,
     signal: context.signal,
     overdue: () =>
