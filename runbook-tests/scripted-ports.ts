@@ -4,6 +4,7 @@ import { reminderPauseMs } from '../dsl/policy/reminders.ts'
 import { checkAnswer } from '../dsl/program/answer.ts'
 import { isReturns, schemaOfReturns, withOptionalFields } from '../dsl/program/returned.ts'
 import type { Json } from '../dsl/program/program.ts'
+import type { Values } from '../dsl/util/json.ts'
 import { expired, together } from '../workflows/interpreter/approval.ts'
 import { RunCancelled, StepFailure } from '../workflows/interpreter/failure.ts'
 import { questionText } from '../workflows/interpreter/question-text.ts'
@@ -35,7 +36,7 @@ export interface ScriptedDecision {
 }
 
 /** Completes a partial output of an action with the fields that follow from it. */
-export type CompleteOutput = (action: string, given: Readonly<Record<string, Json>>) => Json
+export type CompleteOutput = (action: string, given: Values, input: Values) => Json
 
 /** Ends a run that waits when the test has no decision left, or an impossible one. */
 export class LeftWaiting extends Error {
@@ -70,8 +71,8 @@ export class ScriptedPorts implements Ports {
   readonly #answers: Answers
   readonly #decisions: ScriptedDecision[]
   readonly #completeOutput: CompleteOutput
-  /** Complete outputs, by action and partial output. A cache, because a gate repeats its call hundreds of times. */
-  readonly #outputs = new Map<string, WeakMap<object, Json>>()
+  /** Complete outputs, by call and partial output. A cache, because a gate repeats its call hundreds of times. */
+  readonly #outputs = new WeakMap<ActionCall, WeakMap<object, Json>>()
   #clockMs: number
   #answered = 0
   readonly #answeredSteps = new Set<string>()
@@ -175,18 +176,24 @@ export class ScriptedPorts implements Ports {
       throw new TooManyCalls(`it asked for more than ${MOST_ANSWERS} answers`)
     const answer = this.#answers.next(call.action, call.step)
     if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message, answer)
-    const output = this.#complete(call.action, answer.fields)
+    const output = this.#complete(call, answer.fields)
     const { returns = 'text' } = call.with
     const returned = isReturns(returns) && typeof returns !== 'string' ? schemaOfReturns(returns) : ''
     return typeof returned === 'string' ? output : withOptionalFields(output, { properties: { returned } })
   }
 
-  #complete(action: string, given: Readonly<Record<string, Json>>): Json {
-    const outputs = this.#outputs.get(action) ?? new WeakMap<object, Json>()
-    this.#outputs.set(action, outputs)
-    const output = outputs.get(given) ?? this.#completeOutput(action, given)
-    outputs.set(given, output)
-    return output
+  #complete(call: ActionCall, given: Values): Json {
+    const outputs = this.#outputs.get(call) ?? new WeakMap<object, Json>()
+    this.#outputs.set(call, outputs)
+    try {
+      const output = outputs.get(given) ?? this.#completeOutput(call.action, given, call.with)
+      outputs.set(given, output)
+      return output
+    } catch (error) {
+      // An action that only computes refuses in a test as it does in a run.
+      if (!(error instanceof Error) || error.name !== 'RefusedError' || !('code' in error)) throw error
+      throw new StepFailure('refused', error.message, { code: String(error.code) })
+    }
   }
 }
 

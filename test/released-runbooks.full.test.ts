@@ -66,7 +66,7 @@ test.each(testFiles)('the library passes %s of %s', async (name, commit) => {
       tests,
       one,
       program,
-      (action, given) => catalogue.get(action)?.complete?.(given) ?? given,
+      (action, given, input) => catalogue.get(action)?.complete?.(given, input) ?? given,
     )
     expect(result).toEqual({ name: one.name, misses: [] })
   }

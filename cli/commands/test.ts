@@ -64,10 +64,10 @@ async function runTests(
   const { catalogue } = await import('../../activities/catalogue.ts')
   const { withOptionalFields } = await import('../../dsl/program/returned.ts')
   const specs = await loadActionSpecs(environment)
-  const complete: CompleteOutput = (name, given) => {
+  const complete: CompleteOutput = (name, given, input) => {
     const builtIn = catalogue.get(name)
     return builtIn
-      ? (builtIn.complete?.(given) ?? given)
+      ? (builtIn.complete?.(given, input) ?? given)
       : withOptionalFields(given, specs.get(name)?.output ?? {})
   }
   const { tests, program } = loaded

@@ -1,13 +1,20 @@
 import { unexpectedKey } from './check-with.ts'
 import { compileInputsOf, templatesOf } from './compile-call.ts'
 import type { CompiledTemplate } from './compile-template.ts'
-import { complain, warnOfNumber, type BlockContext, type Callee, type Compiler } from './compiler.ts'
+import {
+  complain,
+  inputType,
+  warnOfNumber,
+  type BlockContext,
+  type Callee,
+  type Compiler,
+} from './compiler.ts'
 import { checkValue, expectedValue } from '../program/inputs.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { ownFields, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
-import { dyn, typeText, type Type } from '../expression/types.ts'
+import { dyn, sameType, typeText, type Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
@@ -57,7 +64,9 @@ function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: Callee[
     const spec = own(inputs, name)
     const at = spec === undefined ? entryOf(given.node, name)?.keyRange : entry.node.range
     const complaint =
-      spec === undefined ? unexpectedKey(name, Object.keys(inputs)) : invalidInput(name, spec, entry)
+      spec === undefined
+        ? unexpectedKey(name, Object.keys(inputs))
+        : invalidInput(compiler, name, spec, entry)
     if (complaint !== undefined) complain(compiler, at ?? given.node.range, complaint)
     else if (spec?.type === 'duration') warnOfNumber(compiler, entry.node)
   }
@@ -70,12 +79,13 @@ function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: Callee[
 
 /** Checks a literal by its value, and an expression by its type. */
 function invalidInput(
+  compiler: Compiler,
   name: string,
   spec: InputSpec,
   { template, type, broken }: CompiledTemplate,
 ): ProblemDetails | undefined {
   if (broken === true) return undefined
-  if (template.kind !== 'literal') return wrongType(name, spec, type)
+  if (template.kind !== 'literal') return wrongType(compiler, name, spec, type)
   if (template.value === null) {
     const message = `"${name}" is required and cannot be null.`
     return spec.required ? { code: 'WRONG_VALUE', message } : undefined
@@ -84,19 +94,27 @@ function invalidInput(
   return checked.ok ? undefined : { code: 'WRONG_VALUE', message: `"${name}" ${checked.message}.` }
 }
 
-function wrongType(name: string, spec: InputSpec, type: Type): ProblemDetails | undefined {
+function wrongType(
+  compiler: Compiler,
+  name: string,
+  spec: InputSpec,
+  type: Type,
+): ProblemDetails | undefined {
   const code = 'WRONG_TYPE'
   if (type.kind === 'nullable' && spec.required) {
     const hint = 'Write x == null ? … : x, or make the input optional.'
     return { code, message: `"${name}" is required, but this may be null.`, hint }
   }
-  if (isAssignable(spec, type.kind === 'nullable' ? type.of : type)) return undefined
+  const given = type.kind === 'nullable' ? type.of : type
+  const isOutput = spec.type === 'output' && sameType(given, inputType(compiler, { ...spec, required: true }))
+  if (isOutput || isAssignable(spec, given)) return undefined
   return { code, message: `"${name}" must be ${expectedValue(spec)}, not ${typeText(type)}.` }
 }
 
 function isAssignable({ type: wanted, required }: InputSpec, type: Type): boolean {
   if (type.kind === 'dyn') return true
   if (type.kind === 'null') return !required
+  if (wanted === 'output') return false
   if (wanted === 'integer') return type.kind === 'int'
   if (wanted === 'map') return type.kind === 'map' || type.kind === 'object'
   if (wanted === 'boolean') return type.kind === 'bool'

@@ -13,22 +13,38 @@ import { childOf, entriesOf, entryOf, toJson, type YamlEntry, type YamlNode } fr
 /** Compiles the declared inputs of a runbook. Reports invalid ones and leaves them out. */
 export function compileInputs(compiler: Compiler, root: YamlNode): Readonly<Record<string, InputSpec>> {
   const specs = entriesOf(childOf(root, 'inputs')).flatMap((entry) => {
-    const spec = compileInput(compiler, entry)
+    const spec = compileInput(compiler, entry, entryOf(root, 'part') !== undefined)
     return spec === undefined ? [] : [[entry.key, spec] as const]
   })
   return Object.fromEntries(specs)
 }
 
-function compileInput(compiler: Compiler, { key, value: node }: YamlEntry): InputSpec | undefined {
+function compileInput(
+  compiler: Compiler,
+  { key, value: node }: YamlEntry,
+  inPart: boolean,
+): InputSpec | undefined {
   const shaped = checkShape(compiler.source, node, inputSchema, `input "${key}"`)
-  if (shaped.ok) return specFrom(compiler, node, shaped.value)
-  compiler.problems.push(...shaped.problems)
+  if (!shaped.ok) {
+    compiler.problems.push(...shaped.problems)
+    return undefined
+  }
+  const message = whyNoOutput(compiler, shaped.value, inPart)
+  if (message === undefined) return specFrom(compiler, node, shaped.value)
+  complain(compiler, node.range, { code: 'WRONG_VALUE', message })
   return undefined
+}
+
+/** A person who starts a runbook could forge an output, so only a part takes one. */
+function whyNoOutput({ shared }: Compiler, { type, of }: InputSource, inPart: boolean): string | undefined {
+  if (type !== 'output') return of === undefined ? undefined : 'Only an output can have "of".'
+  if (!inPart) return 'Only a part can have an input of the type output.'
+  return shared.catalogue.get(of ?? '') ? undefined : 'An output needs "of" with the name of an action.'
 }
 
 /** Compiles the declaration of an input, or of the answer to a question. */
 export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource): InputSpec {
-  const { type, description, pattern, values } = source
+  const { type, description, pattern, values, of } = source
   const defaultNode = childOf(node, 'default')
   checkKeys(compiler, node, source)
   if (type === 'duration')
@@ -44,6 +60,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     ...bound(compiler, node, type, 'min'),
     ...bound(compiler, node, type, 'max'),
     ...(values !== undefined && { values }),
+    ...(of !== undefined && { of }),
   }
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }

@@ -7,11 +7,11 @@ import { checkAllTaken, withGiven } from './given-inputs.ts'
 import { withPartsInPlace } from './part-keys.ts'
 import { readsByTemplate } from '../expression/expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
-import { type BlockContext, type Compiler, type TypeScope, type ScopeContext } from './compiler.ts'
+import { type BlockContext, type Compiler, inputType, type TypeScope, type ScopeContext } from './compiler.ts'
 import type { Effect, LockSpec, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { partSchema, runbookSchema, type RunbookSource } from './runbook-schema.ts'
-import { dyn, fieldName, objectType, typeOfInput, type Type } from '../expression/types.ts'
+import { dyn, fieldName, objectType, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** The compiled parts of a runbook, from which a program or a callee is made. */
@@ -49,7 +49,7 @@ export function compileParts(
   const inputs = compileInputs(compiler, root)
   for (const [name, { values }] of Object.entries(inputs))
     if (values !== undefined) compiler.choices.set(`inputs.${name}`, values)
-  const context = { compiler, scope: initialScope(root, inputs) }
+  const context = { compiler, scope: initialScope(compiler, root, inputs) }
   for (const list of ['checks', 'steps']) collectIds(compiler, childOf(root, list))
   const actsOn = compileCluster(context, root, inputs)
   const outer =
@@ -86,10 +86,14 @@ function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {
 }
 
 /** Contains invalid inputs too, so that expressions that read them cause no further errors. */
-function initialScope(root: YamlNode, inputs: Readonly<Record<string, InputSpec>>): TypeScope {
+function initialScope(
+  compiler: Compiler,
+  root: YamlNode,
+  inputs: Readonly<Record<string, InputSpec>>,
+): TypeScope {
   const types = entriesOf(childOf(root, 'inputs')).map(({ key }) => {
     const spec = inputs[key]
-    return [key, spec === undefined ? dyn : typeOfInput(spec)] as const
+    return [key, spec === undefined ? dyn : inputType(compiler, spec)] as const
   })
   return {
     inputs: objectType('inputs', Object.fromEntries(types)),

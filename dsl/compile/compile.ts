@@ -52,7 +52,8 @@ export function compileRunbook({
     compileCallee,
   }
   const path = [stringIn(root, 'name') ?? '']
-  const compiler = compilerFor(source, shared, { path, quorum: quorumIn(root) })
+  // A part has the quorum of its caller, and is checked again with that.
+  const compiler = compilerFor(source, shared, { path, quorum: isPart(root) ? 'lost' : quorumIn(root) })
   const parts = compileParts(compiler, root, { prefix: '', inUndo: false, ignoreUndo: false })
   if (parts === undefined || compiler.problems.length > 0)
     return { ok: false, problems: sortProblems(compiler.problems) }

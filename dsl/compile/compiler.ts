@@ -9,7 +9,14 @@ import type { Problem } from '../yaml/problem.ts'
 import type { Effect, OnFailure, PinnedAction, Place, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { placeAt, problemAt, type ProblemDetails, type Range, type Source } from '../yaml/source.ts'
-import { objectType, text, typeOfSchema, type ObjectType, type Type } from '../expression/types.ts'
+import {
+  objectType,
+  text,
+  typeOfInput,
+  typeOfSchema,
+  type ObjectType,
+  type Type,
+} from '../expression/types.ts'
 import type { YamlEntry, YamlNode } from '../yaml/yaml-node.ts'
 
 /** A runbook that others may call. */
@@ -203,4 +210,10 @@ export function pin(
 export interface Absence {
   readonly message: string
   readonly hint?: string
+}
+
+/** The type of `inputs.NAME`. */
+export function inputType({ shared }: Compiler, spec: InputSpec): Type {
+  const action = spec.of === undefined ? undefined : shared.catalogue.get(spec.of)
+  return typeOfInput(spec, action && outputType(action))
 }

@@ -19,6 +19,7 @@ export const inputSchema = z.strictObject({
     .optional(),
   max: numberOrText.describe('The maximum, as for `min`.').optional(),
   values: z.array(z.string()).min(1).describe('The values of an enum.').optional(),
+  of: z.string().describe('For the type output, which only a part can have: the action.').optional(),
 })
 
 export type InputSource = z.output<typeof inputSchema>

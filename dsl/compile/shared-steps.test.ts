@@ -154,3 +154,33 @@ test.each<[string, string, RegExp]>([
   const problems = result.ok ? [] : result.problems
   expect(problems.map((one) => `${one.message} ${one.hint}`)).toEqual([expect.stringMatching(message)])
 })
+
+describe('an input of the type output', () => {
+  const taking = (of: string) => `part: 1
+name: a.take
+inputs: { seen: { type: output, of: ${of} } }
+steps: [{ notify: { message: '\${{ inputs.seen.leader }}' } }]
+`
+  const problems = (of: string, rest: string) => {
+    const own = new Map([['a.take', { file: 'a.take.yaml', text: taking(of) }]])
+    const result = compileRunbook({ file: 'a.yaml', text: head + rest, catalogue, library: own })
+    return result.ok ? [] : result.problems.map(({ code }) => code)
+  }
+  const passing = (uses: string) =>
+    `steps:\n  - { id: a, uses: ${uses} }\n  - { call: a.take, with: { seen: '\${{ steps.a }}' } }\n`
+
+  test('takes the output of its action, and no other', () => {
+    expect(problems('etcd.inspect', passing('etcd.inspect'))).toEqual([])
+    expect(problems('etcd.inspect', passing('backup.list'))).toEqual(['WRONG_TYPE'])
+  })
+
+  test('has the fields of that output', () => {
+    expect(problems('backup.list', passing('backup.list'))).toContain('CALLED_BROKEN')
+  })
+
+  test('needs an action, and is for parts only', () => {
+    expect(problems('no.such', passing('etcd.inspect'))).toContain('WRONG_VALUE')
+    const own = '  seen: { type: output, of: etcd.inspect }\nsteps: [{ wait: 1s }]\n'
+    expect(problems('etcd.inspect', own)).toEqual(['WRONG_VALUE'])
+  })
+})

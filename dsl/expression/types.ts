@@ -24,8 +24,7 @@ export function objectType(name: string, fields: Readonly<Record<string, Type>>)
 }
 
 /** The type of `inputs.NAME`. Durations and sizes are integers. */
-export function typeOfInput(spec: InputSpec): Type {
-  const type = typeOfInputKind(spec.type)
+export function typeOfInput(spec: InputSpec, type: Type = typeOfInputKind(spec.type)): Type {
   return spec.required || spec.default !== undefined ? type : { kind: 'nullable', of: type }
 }
 

@@ -15,6 +15,7 @@ export const inputTypes = [
   'hosts',
   'snapshot',
   'secret',
+  'output',
 ] as const
 
 export type InputType = (typeof inputTypes)[number]
@@ -22,7 +23,7 @@ export type InputType = (typeof inputTypes)[number]
 /**
  * The declaration of an input. Checked values have these types: a duration is a number of milliseconds; a size is a
  * number of bytes; `cluster`, `member` and `host` are names in the inventory; `hosts` is a list of such
- * names; a secret is a reference (`env:NAME` or `file:PATH`).
+ * names; a secret is a reference (`env:NAME` or `file:PATH`); an `output` is that of an action, as it is.
  */
 export interface InputSpec {
   readonly type: InputType
@@ -35,4 +36,6 @@ export interface InputSpec {
   readonly min?: number
   readonly max?: number
   readonly values?: readonly string[]
+  /** For an `output`: the action. */
+  readonly of?: string
 }

@@ -128,6 +128,8 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
       return termsOf(raw)
     case 'map':
       return mapOf(typeof raw === 'string' ? pairsIn(raw) : raw)
+    case 'output':
+      return isOutput(raw) ? raw : undefined
     case 'secret':
       return typeof raw === 'string' && secretReference.test(raw) ? raw : undefined
     case 'string':
@@ -139,6 +141,9 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
       return typeof raw === 'string' && raw !== '' ? raw : undefined
   }
 }
+
+/** Only a call gives such an input, and the compiler has checked its type. */
+const isOutput = (raw: unknown): raw is Json => isRecord(raw)
 
 function integer(raw: unknown): number | undefined {
   const number = typeof raw === 'string' && /^-?\d{1,16}$/.test(raw) ? Number(raw) : raw
@@ -191,10 +196,12 @@ const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   hosts: 'hosts, groups or labels with commas between them, such as web-1,web-2 or role=web,zone=a',
   snapshot: 'the name of a snapshot',
   secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
+  output: 'the output of an action',
 }
 
 /** Describes the values that an input accepts, for messages. */
 export function expectedValue(spec: InputSpec): string {
+  if (spec.of !== undefined) return `the output of ${spec.of}`
   return spec.type === 'enum' ? `one of ${listed(spec.values ?? [])}` : expectedValues[spec.type]
 }
 

@@ -7,6 +7,7 @@ import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Harm } from '../../../dsl/program/harm.ts'
 import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
+import type { Values } from '../../../dsl/util/json.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
@@ -107,9 +108,9 @@ export interface Action extends ActionSpec {
   /** An example input. A test checks it, and the reference shows it. */
   readonly example: Readonly<Record<string, Json>>
   /**
-   * Completes the partial output that a runbook's test gives. Needed where fields of the output depend on each other.
+   * Completes the partial output that a runbook's test gives. Needed where fields of the output depend on each other, or on the input.
    */
-  readonly complete?: (given: Readonly<Record<string, Json>>) => Json
+  readonly complete?: (given: Values, input?: Values) => Json
   /** A user has described it in a file. */
   readonly ofUser?: true
   /** For an action of the user's: the inputs whose values are checked at the start of a run. */
@@ -203,7 +204,7 @@ export interface DataCopy {
   readonly by: 'backup' | 'member'
 }
 
-interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
+export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly name: string
   readonly title: string
   readonly doc: string
@@ -223,7 +224,7 @@ interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
   readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'>
   readonly copiesData?: (input: z.output<In>) => DataCopy
-  readonly complete?: (given: Readonly<Record<string, Json>>) => Json
+  readonly complete?: (given: Values, input?: Values) => Json
   readonly typedByStep?: true
   readonly opaque?: true
   readonly predict?: (input: z.output<In>, model: ClusterModel) => ClusterModel

@@ -1,0 +1,57 @@
+import { z } from 'zod'
+import { type Json, mapValues, type Values } from '../../../dsl/util/json.ts'
+import { asJson } from '../../common/as-json.ts'
+import { fieldsOf, listOf } from '../../common/given.ts'
+import { type Action, defineAction, type Definition } from './action.ts'
+
+type PureDefinition<In extends z.ZodObject, Out extends z.ZodObject> = Pick<
+  Definition<In, Out>,
+  'name' | 'title' | 'doc' | 'subject' | 'input' | 'output' | 'example'
+> & { readonly compute: (input: z.output<In>) => z.output<Out> }
+
+/**
+ * Makes an action that only computes, from the outputs of earlier steps. The test of a runbook runs it too. What the
+ * test's answers or the example leave out is blank there.
+ */
+export function definePureAction<In extends z.ZodObject, Out extends z.ZodObject>({
+  compute,
+  ...definition
+}: PureDefinition<In, Out>): Action {
+  const filled = (partial: Values = {}) => fieldsOf(withBlanks(definition.input, partial))
+  return defineAction({
+    ...definition,
+    effect: 'read',
+    example: filled(definition.example),
+    complete: (given, input) => ({
+      ...fieldsOf(asJson(compute(definition.input.parse(filled(input))))),
+      ...given,
+    }),
+    run: async (input) => compute(input),
+  })
+}
+
+/** The fields that an action reads of another one's output. It ignores the others. */
+export function fieldsFrom<Shape extends z.ZodRawShape, Key extends keyof Shape & string>(
+  { shape }: { readonly shape: Shape },
+  ...keys: readonly Key[]
+) {
+  const picked = Object.fromEntries(keys.map((key) => [key, shape[key]]))
+  return z.object(z.custom<Pick<Shape, Key>>().parse(picked))
+}
+
+const blanks: Readonly<Record<string, Json>> = { string: '', number: 0, boolean: false }
+
+function withBlanks(schema: z.core.$ZodType, given: Json | undefined): Json | undefined {
+  if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault)
+    return given === undefined ? undefined : withBlanks(schema.unwrap(), given)
+  if (schema instanceof z.ZodArray)
+    return listOf(given).map((item) => withBlanks(schema.element, item) ?? null)
+  if (schema instanceof z.ZodRecord)
+    return mapValues(fieldsOf(given), (item) => withBlanks(schema.valueType, item) ?? null)
+  if (schema instanceof z.ZodObject)
+    return asJson(
+      mapValues<z.ZodType, unknown>(schema.shape, (field, key) => withBlanks(field, fieldsOf(given)[key])),
+    )
+  if (schema instanceof z.ZodEnum) return given ?? schema.options.at(-1)
+  return given ?? (schema instanceof z.ZodType ? blanks[schema.def.type] : undefined)
+}
