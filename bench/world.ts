@@ -6,7 +6,7 @@ import type { Client } from '@temporalio/client'
 import { preparePostgres } from '../audit/record/postgres.ts'
 import { onlyServer, startWorkerProcess } from '../cli/stack/worker-process.ts'
 import { openConnection } from '../client/connection.ts'
-import { connect, type CurrentRun, type NamedValues } from '../client/index.ts'
+import { type Client as Person, connect, type CurrentRun, type NamedValues } from '../client/index.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 import { startHostsLab } from '../lab/hosts/lab.ts'
 import { packageRoot } from '../lab/layout.ts'
@@ -29,6 +29,9 @@ export interface World {
   readonly lab: HostsLab
   readonly directory: string
   readonly client: Client
+  readonly person: Person
+  /** The variables for the command `quorate`. */
+  readonly environment: NodeJS.ProcessEnv
   readonly workerPid: number
   readonly bare: BareWorker
   /** The variables for the scripts in `peers/`, which `peers/cluster.sh` describes. */
@@ -144,6 +147,8 @@ export async function startWorld(options: WorldOptions): Promise<World> {
       lab,
       directory,
       client: connection.client,
+      person,
+      environment: quorateEnvironment,
       workerPid,
       bare,
       peerEnvironment,

@@ -154,6 +154,12 @@ export interface PreviewRequest {
   readonly model?: ClusterModel
   /** Names of the inputs that are not known yet. With any, the preview only predicts the membership. */
   readonly unknown?: readonly string[]
+  /** Set once the plan has found the quorum lost. Neither the guard nor the action waits for the dead hosts again. */
+  readonly recovery?: {
+    readonly unreachable: readonly string[]
+    /** The step comes after the recovery, so the members are not asked at all. */
+    readonly isAwaited: boolean
+  }
 }
 
 export interface Preview {
@@ -253,7 +259,12 @@ export interface Durations {
 export interface PlanPorts {
   /** Performs a read action. Throws `StepFailure` if it does not succeed. */
   read(call: ActionCall): Promise<Json>
-  preview(call: ActionCall, model: ClusterModel | undefined, unknown: readonly string[]): Promise<Preview>
+  preview(
+    call: ActionCall,
+    model: ClusterModel | undefined,
+    unknown: readonly string[],
+    recovery?: PreviewRequest['recovery'],
+  ): Promise<Preview>
   /** Checks the preconditions of all changes, as the run does. Missing if there are none. */
   readonly preflight?: (ended: EndedSteps) => Promise<readonly UnmetPrecondition[]>
   /** As in `Ports`. */

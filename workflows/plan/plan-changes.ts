@@ -1,5 +1,5 @@
 import type { UsesStep } from '../../dsl/program/program.ts'
-import type { PlannedStep, Preview } from '../contract/plan.ts'
+import type { PlannedStep, Preview, PreviewRequest } from '../contract/plan.ts'
 import { isNotConfigured } from '../interpreter/effect.ts'
 import { certaintyOf, doubtOf, markOf, predictAll, predictEach } from './plan-knowledge.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
@@ -28,7 +28,7 @@ export class PlanChanges {
     if (input.kind === 'unknown')
       return this.#withUnknownInput(step, here, { ...details, ...certaintyOf(input) })
     const call = this.#lines.callOf(step, step.uses, input.value, here)
-    const preview = await start.ports.preview(call, notes.model, [])
+    const preview = await start.ports.preview(call, notes.model, [], this.#recovery)
     const doubt = doubtOf(input) ?? this.#lines.doubt
     const refusal = refusalOf(preview)
     if (preview.guard?.passes === false && preview.guard.byState && this.#unpredicted !== undefined)
@@ -74,6 +74,11 @@ export class PlanChanges {
     this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
     this.#changedBy(step, here, preview)
     this.#lines.add(step, here, { ...details, ...(standing !== undefined && { standing }) })
+  }
+
+  get #recovery(): PreviewRequest['recovery'] {
+    const { awaited, unreachable } = this.#lines
+    return unreachable && { unreachable, isAwaited: awaited !== undefined }
   }
 
   #changedBy(step: UsesStep, here: PlanContext, { ofUser }: Preview): void {

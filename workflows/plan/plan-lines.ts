@@ -17,11 +17,13 @@ export interface PlanStart {
   readonly given: InitialValues
   readonly ports: PlanPorts
   /** The cluster as it is now, if it could be read. */
-  readonly model?: ClusterModel
+  readonly model?: ClusterModel | Promise<ClusterModel | undefined>
   /** The cluster whose lock a run would hold. */
   readonly locked?: string
   /** Loops are limited, and a plan that is full leaves out their further items. Missing in older plans. */
   readonly longLoops?: true | undefined
+  /** Nothing is read of a cluster that the run has yet to recover. Missing in older plans. */
+  readonly skipsRecovered?: boolean
   /** Set under a policy: whether it accepts the requester's approval in advance. */
   readonly acceptsInAdvance?: (approval: Pick<Approval, 'by' | 'people' | 'notRequester' | 'harm'>) => boolean
   /** Set if only the changes are wanted. The planner then goes on after a step that would fail. */
@@ -57,6 +59,10 @@ export class PlanLines {
   readonly notes: PlanNotes
   /** Summary of the last step so far that would change something. */
   #change: string | undefined
+  /** Set if a survey in this plan has found the quorum lost: the hosts that it did not reach. */
+  unreachable: readonly string[] | undefined
+  /** Summary of the gate that waits for that cluster to come back. From there on, its members cannot be asked yet. */
+  awaited: string | undefined
 
   constructor(start: PlanStart, notes: PlanNotes) {
     this.start = start

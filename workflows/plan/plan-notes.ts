@@ -17,7 +17,7 @@ export class PlanNotes {
   /** The outputs of the steps before the first change. */
   readonly ended: Record<string, EndedSteps[string]> = {}
   readonly #report: (steps: readonly PlannedStep[]) => void
-  readonly #before: ClusterModel | undefined
+  #before: ClusterModel | undefined
   readonly #open = new Set<string>()
   readonly #unsure = new Set<string>()
   /** Summaries of the steps whose commands depend on the steps before them. */
@@ -26,11 +26,15 @@ export class PlanNotes {
   #model: ClusterModel | undefined
   #lowest: PlannedMembership['lowest'] | undefined
 
-  constructor(model: ClusterModel | undefined, report: (steps: readonly PlannedStep[]) => void) {
+  constructor(report: (steps: readonly PlannedStep[]) => void) {
+    this.#report = report
+  }
+
+  /** Takes the cluster as it is now, before the first change is planned. */
+  beginWith(model: ClusterModel | undefined): void {
     this.#before = model
     this.#model = model
     this.#lowest = model && standingOf(model)
-    this.#report = report
   }
 
   /** The cluster as it would be after the steps so far. */

@@ -28,13 +28,14 @@ export function planPorts({ identity, heartbeatTimeoutMs, onProgress }: Options)
         throw error
       }
     },
-    async preview(call, model, unknown) {
+    async preview(call, model, unknown, recovery) {
       try {
         return await previewed(call, {
           action: call.action,
           request: requestOf(identity, call),
           ...(model !== undefined && { model }),
           ...(unknown.length === 0 ? {} : { unknown }),
+          ...(recovery && { recovery }),
         })
       } catch (error) {
         if (!(error instanceof ActivityFailure)) throw error

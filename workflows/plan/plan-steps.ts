@@ -40,7 +40,7 @@ export class PlanSteps {
 
   async read(step: UsesStep, here: PlanContext): Promise<void> {
     const details = { action: step.uses, effect: 'read' } as const
-    const input = predictAll(step.with, here)
+    const input = this.#inputOf(step, here)
     if (input.kind === 'wrong') return this.#lines.addFailing(step, here, input)
     if (input.kind === 'unknown') {
       this.#lines.setUnknown(step, here, input.because)
@@ -54,6 +54,9 @@ export class PlanSteps {
         ...details,
         with: input.value,
       })
+    const { lost, unreachable } = recordOf(answer.output)
+    if (step.uses === 'recover.survey' && lost === true)
+      this.#lines.unreachable = [unreachable ?? []].flat().map(String)
     const doubt = doubtOf(input) ?? this.#lines.doubt
     this.#lines.setOutput(step, here, answer.output, doubt)
     this.#lines.add(step, here, {
@@ -65,7 +68,9 @@ export class PlanSteps {
   }
 
   async gate(step: GateStep, here: PlanContext): Promise<void> {
-    const input = predictAll(step.with, here)
+    if (this.#lines.start.skipsRecovered && here.quorum === 'lost' && this.#lines.doubt !== undefined)
+      this.#lines.awaited ??= this.#lines.summary(step, here)
+    const input = this.#inputOf(step, here)
     const stable = predictTemplate(step.stableMs, here)
     const timeout = step.timeout && predictTemplate(step.timeout, here)
     const gate = {
@@ -149,6 +154,18 @@ export class PlanSteps {
     this.#lines.notes.leaveOpen(`“${this.#lines.summary(step, here)}”: ${because}.`)
     this.#lines.changedBy(step, here)
     this.#lines.setUnknown(step, here, because)
+  }
+
+  /** Notes the answer that a run has got. Without a quorum, asking again would wait for every dead host again. */
+  remember(step: UsesStep, here: PlanContext, output: Json): void {
+    const input = predictAll(step.with, here)
+    if (input.kind === 'value' && here.quorum === 'lost')
+      this.#answers.set(`${step.uses} ${canonicalText(input.value)}`, { output })
+  }
+
+  #inputOf(step: UsesStep | GateStep, here: PlanContext): Prediction<Values> {
+    if (this.#lines.awaited === undefined) return predictAll(step.with, here)
+    return { kind: 'unknown', because: `“${this.#lines.awaited}” is waited for first` }
   }
 
   async #ask(step: UsesStep | GateStep, action: string, input: Values, here: PlanContext): Promise<Answer> {

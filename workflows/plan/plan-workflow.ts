@@ -1,6 +1,7 @@
 import { ActivityFailure } from '@temporalio/common'
 import {
   defineQuery,
+  patched,
   proxyActivities,
   setCurrentDetails,
   setHandler,
@@ -94,18 +95,19 @@ async function planned(
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
   const marking = markingOf(loaded, cluster)
-  const [sight, own, durations, marks] = await Promise.all([
+  const skipsRecovered = program.quorum === 'lost' && patched('plan-skips-recovered')
+  const looking = Promise.all([
     cluster === undefined ? undefined : clusterStatusIn(cluster),
     holderOf(loaded, cluster, key),
     activities['quorate.durations']({ runbook }),
     marking && readMarks(marking),
   ])
-  const holder = own ?? marks?.holder ?? null
-  const warnings = [
-    ...(loaded.warnings ?? []),
-    ...requirementWarnings(loaded),
-    ...(marks?.unknown === undefined ? [] : [marks.unknown]),
-  ]
+  const model = looking.then(
+    ([sight]) => sight?.model,
+    () => undefined,
+  )
+  // The checks of a recovery wait for its dead hosts at the same time as these.
+  if (!skipsRecovered) await looking
   const identity = {
     id,
     key,
@@ -129,13 +131,21 @@ async function planned(
       ...(loaded.longLoops && { breathe: pacer() }),
     },
     longLoops: loaded.longLoops,
+    skipsRecovered,
     ...(loaded.requirements && {
       acceptsInAdvance: (approval) =>
         whyNotInAdvance(loaded, withRequirements(approval, loaded.requirements)) === undefined,
     }),
-    ...(sight !== undefined && { model: sight.model }),
+    model,
     ...(cluster !== undefined && { locked: cluster }),
   })
+  const [sight, own, durations, marks] = await looking
+  const holder = own ?? marks?.holder ?? null
+  const warnings = [
+    ...(loaded.warnings ?? []),
+    ...requirementWarnings(loaded),
+    ...(marks?.unknown === undefined ? [] : [marks.unknown]),
+  ]
   const plan: Plan = {
     format: 1,
     runbook,

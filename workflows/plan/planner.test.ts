@@ -47,6 +47,7 @@ async function play(built: Program, { looks = {}, previews = {}, inputs = {} }: 
     program: built,
     given: { inputs, run },
     model,
+    skipsRecovered: true,
     ports: {
       read: async ({ action, with: given }) => {
         asked.push(`${action} ${JSON.stringify(given)}`)
@@ -54,7 +55,8 @@ async function play(built: Program, { looks = {}, previews = {}, inputs = {} }: 
         if (answer instanceof StepFailure) throw answer
         return answer
       },
-      preview: async ({ action, with: given }, _model, unknown) => {
+      preview: async ({ action, with: given }, _model, unknown, recovery) => {
+        if (recovery) asked.push(JSON.stringify(recovery))
         asked.push(
           `preview ${action} ${JSON.stringify(given)}${unknown.length > 0 ? ` ?${unknown.join()}` : ''}`,
         )
@@ -90,6 +92,28 @@ describe('values that are known before the run', () => {
   test('the same read is performed once', async () => {
     const { asked } = await play(program('once', [uses('a', 'look'), gate('g', 'look', 'gate.ok')]))
     expect(asked).toEqual(['look {}'])
+  })
+
+  test('a recovery does not wait for its dead hosts again, and reads nothing of the recovered cluster', async () => {
+    const steps = [
+      uses('d', 'do'),
+      gate('g', 'look', 'gate.ok'),
+      uses('a', 'look.more'),
+      uses('e', 'do.more'),
+    ]
+    const built = program('lost', [uses('s', 'recover.survey'), ...steps])
+    const survey = { ...built.actions['look'], effect: 'read' } as Program['actions'][string]
+    const { asked } = await play(
+      { ...built, quorum: 'lost', actions: { ...built.actions, 'recover.survey': survey } },
+      { looks: { 'recover.survey': { lost: true, unreachable: ['h2'] } } },
+    )
+    expect(asked).toEqual([
+      'recover.survey {}',
+      '{"unreachable":["h2"],"isAwaited":false}',
+      'preview do {}',
+      '{"unreachable":["h2"],"isAwaited":true}',
+      'preview do.more {}',
+    ])
   })
 
   test('a change is previewed, and a later read counts as of now', async () => {

@@ -73,7 +73,7 @@ export class Planner {
 
   constructor(start: PlanStart) {
     this.#start = start
-    this.notes = new PlanNotes(start.model, (steps) => start.ports.report(steps))
+    this.notes = new PlanNotes((steps) => start.ports.report(steps))
     this.#lines = new PlanLines(start, this.notes)
     this.#steps = new PlanSteps(this.#lines)
     this.#changes = new PlanChanges(this.#lines)
@@ -82,8 +82,10 @@ export class Planner {
   async plan(): Promise<Planned> {
     const { program, given } = this.#start
     const root = rootContext(Scope.of(given), program.quorum)
+    const begin = async () => this.notes.beginWith(await this.#start.model)
     const tooLong = this.#start.longLoops && tooLongAtStart(program.steps, root)
     if (tooLong) {
+      await begin()
       const { step, path, why } = tooLong
       const summary = summaryOf(step, program.actions, root.scope.values())
       return {
@@ -93,7 +95,15 @@ export class Planner {
     }
     let verdict: PlanVerdict = { kind: 'ready' }
     try {
-      await this.#walk(program.steps, { ...root, doubts: new Doubts(), depth: 0, happens: 'yes' })
+      const top: PlanContext = { ...root, doubts: new Doubts(), depth: 0, happens: 'yes' }
+      // The checks only read, so they need not wait for the model.
+      const checks = program.steps[0]?.key === 'phase-0' ? 1 : 0
+      try {
+        await this.#walk(program.steps.slice(0, checks), top)
+      } finally {
+        await begin()
+      }
+      await this.#walk(program.steps.slice(checks), top)
     } catch (error) {
       if (!(error instanceof WouldEnd)) throw error
       verdict = error.verdict
@@ -173,6 +183,7 @@ export class Planner {
     if (preflight === undefined || hasBody(step) || step.kind === 'set' || step.kind === 'end') return false
     const ended = preflight.ended[here.path]
     if (ended?.output !== undefined) this.#lines.setOutput(step, here, ended.output, undefined)
+    if (ended?.output !== undefined && step.kind === 'uses') this.#steps.remember(step, here, ended.output)
     if (ended !== undefined) return true
     const reads = step.kind === 'gate' || (step.kind === 'uses' && this.#lines.isRead(step.uses))
     if (!reads || preflight.needsOutputOf(step)) return false

@@ -27,6 +27,7 @@ export async function findUpcomingChanges(
       report: () => undefined,
     },
     ...(run.cluster !== undefined && { locked: run.cluster }),
+    skipsRecovered: true,
     preflight: {
       ended,
       needsOutputOf: ({ id }) => id !== undefined && (used.has(`steps.${id}`) || used.has('steps.*')),

@@ -6,7 +6,7 @@ import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster
 import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
 import type { StepProblem } from '../../../workflows/contract/ports.ts'
 import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
-import type { Environment } from '../action/environment.ts'
+import type { BuiltInSystem, Environment } from '../action/environment.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
@@ -37,17 +37,18 @@ async function previewChanges(
   environment: Environment,
   signal: AbortSignal,
 ): Promise<Preview> {
-  const { request, model, unknown = [] } = asked
+  const { request, model, unknown = [], recovery } = asked
   if (unknown.length > 0) return { changes: [], complete: false, ...partlyForeseen(action, asked) }
   const stop = new AbortController()
   const record = changeRecord()
   try {
     const ended = AbortSignal.any([signal, stop.signal])
-    const context = await createReadingContext(
-      environment,
+    const reading = await createReadingContext(
+      recovery?.isAwaited ? withoutClients(environment) : environment,
       { ...request, timeoutMs: longestMs, record },
       ended,
     )
+    const context = withoutHosts(reading, recovery?.unreachable ?? [])
     const { inventory } = context
     const prepared = withGuardedCluster({
       action,
@@ -55,7 +56,7 @@ async function previewChanges(
       request,
       inventory,
     })
-    const preview = await changesOf({ action, prepared, context, record, environment })
+    const preview = await changesOf({ action, prepared, context, record, environment, recovery })
     signal.throwIfAborted()
     return { ...withoutRunKey(preview, request.run.key), ...(model && predicted(prepared, model)) }
   } catch (error) {
@@ -64,6 +65,27 @@ async function previewChanges(
   } finally {
     stop.abort()
   }
+}
+
+/** Makes every command on these hosts fail at once. */
+function withoutHosts(context: ActionContext, unreachable: readonly string[]): ActionContext {
+  const host: ActionContext['host'] = (name, at) => {
+    const exec = () => Promise.reject(new ActionError(`${name} did not answer the survey.`))
+    return unreachable.includes(name) ? { ...context.host(name, at), exec } : context.host(name, at)
+  }
+  return { ...context, host }
+}
+
+/** Makes every question to a member fail at once. */
+function withoutClients(environment: Environment): Environment {
+  const refuse = () => {
+    throw new ActionError('The cluster can be asked only after it is recovered.')
+  }
+  const previewClients: BuiltInSystem['previewClients'] = (...given) => {
+    const clients = environment.system.previewClients(...given)
+    return { ...clients, ...Object.fromEntries(Object.keys(clients).map((name) => [name, refuse])) }
+  }
+  return { ...environment, system: { ...environment.system, previewClients } }
 }
 
 /** Predicts the cluster after the action, and while the action has a member out of service. */
@@ -120,6 +142,7 @@ interface Previewing {
   readonly context: ActionContext
   readonly record: ChangeRecord
   readonly environment: Environment
+  readonly recovery: PreviewRequest['recovery']
 }
 
 async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>> {
@@ -127,7 +150,7 @@ async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>
   const there = await prepared.probe?.(context)
   if (there !== undefined) return { there: asJson(there), changes: [], complete: true }
   const guard = await verdict(previewing)
-  const end = await runUntilKnown(prepared, context, record)
+  const end = await runUntilKnown(previewing)
   const { changes } = record
   const known = { ...(guard && { guard }), changes }
   if (end.kind === 'abandoned' || (end.kind === 'failed' && changes.length > 0))
@@ -141,10 +164,12 @@ const lostQuorums = new Map<string, { readonly key: string; readonly guard: Prev
 
 /** The proof of a lost quorum waits for silent hosts, and is the same for every step. So a plan makes it once. */
 async function verdict(previewing: Previewing): Promise<Preview['guard']> {
-  const { action, prepared, context } = previewing
+  const { action, prepared, context, recovery } = previewing
+  if (recovery?.isAwaited) return undefined
   if (context.quorum !== 'lost')
     return (prepared.disrupts ?? prepared.copiesData) ? askGuard(previewing) : undefined
   if (!harms(action)) return undefined
+  if (recovery) return { passes: true }
   const { key, cluster = prepared.disrupts?.cluster } = context.run
   const place = `${context.inventory.file}\0${cluster}`
   const last = lostQuorums.get(place)
@@ -175,16 +200,12 @@ type End =
  * Runs the action's code. Abandons it some time after the first change, because it may wait for an effect that never
  * comes, and in any case after `longestMs`.
  */
-async function runUntilKnown(
-  prepared: PreparedAction,
-  context: ActionContext,
-  record: ChangeRecord,
-): Promise<End> {
+async function runUntilKnown({ prepared, context, record, recovery }: Previewing): Promise<End> {
   const running: Promise<End> = prepared
     .run(context)
     .catch(async (error: unknown) => {
       // The code assumes its preconditions, so an unmet one is the better reason.
-      if (record.changes.length === 0) await requirePreconditions(prepared, context)
+      if (record.changes.length === 0 && !recovery?.isAwaited) await requirePreconditions(prepared, context)
       throw error
     })
     .then(
