@@ -46,3 +46,9 @@ tests:
   - name: nothing changes while the hosts stay away
     given: { inventory.leftOut: { back: [], foreign: [], away: [host-3] } }
     expect: { changes: [], outputs: { fenced: [], away: [host-3] } }
+
+  - name: people hear of writes that returned hosts have accepted
+    given:
+      inventory.leftOut: { back: [host-2], foreign: [], away: [], written: [They have the key a.] }
+      service.status: { dataDir: closed }
+    expect: { notices: [They have the key a.], outputs: { written: [They have the key a.] } }

@@ -19,6 +19,10 @@ checks:
     uses: inventory.leftOut
 
 steps:
+  - name: tell people about writes that are not in the cluster
+    if: steps.leftOut.written.size() > 0
+    notify:
+      message: ${{ steps.leftOut.written.join(' ') }}
   - id: fence
     forEach: steps.leftOut.back
     as: host
@@ -43,3 +47,4 @@ steps:
 outputs:
   fenced: ${{ steps.leftOut.back }}
   away: ${{ steps.leftOut.away }}
+  written: ${{ steps.leftOut.written }}

@@ -5,6 +5,8 @@ import { recordOf } from '../dsl/util/json.ts'
 export interface Recovery {
   /** The members at the first look, grouped by their state. */
   readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
+  /** The run has stopped the cluster itself, within `stopped`. */
+  readonly planned?: true
   /** Hosts that nobody heard from may have had a quorum among themselves. */
   readonly unproven: boolean
   /** When the cluster stopped taking writes. The lower limit is the time of the newest backup. */
@@ -46,6 +48,10 @@ export interface RecoverySource {
   readonly objects?: { readonly lost: number; readonly revived: number; readonly why: string } | undefined
 }
 
+/** etcd stores the TTL of a lease, not its expiry. Source: etcd, `lessor.initAndRecover` in server/lease/lessor.go. */
+export const revivedLeases =
+  'Leases that expired or were revoked after the restored state are back with their keys and can last a full TTL, so a former holder of a lock may hold it again.'
+
 /** A sentence in parts. Plain strings are Quorate's own words. `quoted` may come from a host or a person. */
 export type Wording = readonly (string | { readonly quoted: string })[]
 
@@ -70,7 +76,8 @@ export const recoveryLines = (recovery: Recovery): readonly string[] =>
 export const recoveryInShort = (recovery: Recovery): string =>
   `without writes ${outageText(recovery)}; lost ${lossText(recovery.source)}`
 
-function wrongWording({ wrong, unproven }: Recovery): Wording {
+function wrongWording({ wrong, unproven, planned }: Recovery): Wording {
+  if (planned) return ['Nothing: the run stopped the cluster to restore an earlier state.']
   const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
   const quorum = unproven ? 'No member that could be reached had a quorum. ' : 'The quorum was lost. '
   return [quorum, { quoted: states }]
@@ -89,7 +96,9 @@ function outageText({ stopped, resumed, meanwhile }: Recovery): string {
   return `${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
 }
 
-function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost }: Recovery): Wording {
+function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost, planned }: Recovery): Wording {
+  if (planned)
+    return [`between ${utc(earliestMs ?? latestMs)} and ${utc(latestMs)}, when the run stopped the members.`]
   const limits =
     earliestMs === undefined
       ? `before ${utc(latestMs)} (the first look); how long before is not known.`
@@ -110,13 +119,13 @@ function resumedText({ resumed: { earliestMs, latestMs }, apiReadyMs }: Recovery
   return `between ${utc(earliestMs)} and ${utc(latestMs)}.${api}`
 }
 
-function sourceWording({ source, stopped }: Recovery): Wording {
+function sourceWording({ source, stopped, planned }: Recovery): Wording {
   if (source === undefined) return ['nothing: the run replaced no data.']
   const { kind, place, revision, takenMs, wholeUntilMs, undone } = source
   const age =
     takenMs === undefined
       ? 'its age is not known'
-      : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the first look`
+      : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the ${planned ? 'stop' : 'first look'}`
   return [
     kind === 'snapshot' ? 'the snapshot ' : 'the data of the survivor ',
     { quoted: place },
@@ -125,7 +134,7 @@ function sourceWording({ source, stopped }: Recovery): Wording {
     wholeUntilMs === undefined
       ? ''
       : ` With the continuous backup, the data is whole up to ${utc(wholeUntilMs)}, revision ${revision}.`,
-    undone ? ' The rollback took it away again.' : '',
+    undone ? ' The rollback took it away again.' : ` ${revivedLeases}`,
   ]
 }
 

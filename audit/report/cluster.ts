@@ -35,6 +35,8 @@ export function clusterCollector() {
       const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
       const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
       const found = survey && members ? withoutQuorum(members.length) : marginIn(inspection)
+      // A check in which no member answered says nothing, as when the worker is starved. The last result stands.
+      if (!survey && after !== undefined && members?.every(({ unknown }) => unknown)) return
       if (found !== undefined) margin.push({ ...seen, ...found })
       if (members === undefined) return
       const { clusterId } = recordOf(inspection)

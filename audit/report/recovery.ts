@@ -15,10 +15,14 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Follows a recovery through its events. A run is a recovery if one of its surveys found the quorum lost. */
+/** Follows a recovery through its events. A run is a recovery if one of its surveys found the quorum lost, or if it stopped the cluster after one. */
 export class RecoveryCollector {
   #first: { readonly survey: LostSurvey; readonly atMs: number } | undefined
   #latest: LostSurvey | undefined
+  /** The survey of a cluster that still served, with the revision of the run's backup. */
+  #serving: Fields | undefined
+  /** When the run began to stop all members. */
+  #stopMs: number | undefined
   /** The last time at which no write was possible. It stops when etcd is started. */
   #downMs = 0
   #started = false
@@ -57,10 +61,12 @@ export class RecoveryCollector {
     const probedMs = availability?.writes.firstMs ?? 0
     const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
     return {
+      ...(this.#stopMs !== undefined && { planned: true }),
       wrong: statesOf(survey),
       unproven: (survey.verdict ?? (survey.hosts.every((host) => host.reachable) ? 'yes' : '')) !== 'yes',
       stopped: {
-        earliestMs: lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), atMs),
+        earliestMs:
+          this.#stopMs ?? lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), atMs),
         latestMs: atMs,
       },
       leaderLost: leaderLostIn(survey),
@@ -82,6 +88,7 @@ export class RecoveryCollector {
   }
 
   #begun(action: string, undo: boolean, atMs: number, input: Fields): void {
+    if (action === 'service.stopTogether' && this.#first === undefined) this.#stopMs ??= atMs
     if (this.#first === undefined) return
     if (!this.#started && this.#writableMs === Infinity && action.startsWith('service.start')) {
       this.#started = true
@@ -93,7 +100,17 @@ export class RecoveryCollector {
   }
 
   #done(action: string, input: Fields, output: Fields, atMs: number): void {
-    const survey = lostSurveyIn(action, output)
+    if (action === 'recover.survey') this.#serving = output
+    if (action === 'etcd.backup' && this.#serving)
+      this.#serving = { ...this.#serving, knownRevision: output['revision'] }
+    const survey =
+      action === 'service.stopTogether'
+        ? lostSurveyIn('recover.survey', {
+            ...this.#serving,
+            lost: true,
+            whyRevisionUnknown: writtenUntilStop,
+          })
+        : lostSurveyIn(action, output)
     if (survey !== undefined) {
       this.#first ??= { survey, atMs }
       this.#latest = survey
@@ -144,6 +161,8 @@ export class RecoveryCollector {
     }
   }
 }
+
+const writtenUntilStop = 'Clients could write between the last backup and the stop.'
 
 /** A shorter pause of the probe is not enough for an election and a write. */
 const isWatched = (measured: Availability | undefined): boolean =>

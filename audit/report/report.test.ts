@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
+import type { Json } from '../../dsl/program/program.ts'
+import { recoveryLines, revivedLeases } from '../../views/recovery.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { everything, readReport, reportBuilder } from './build.ts'
 import type { Report } from './model.ts'
@@ -38,6 +40,49 @@ const failed = (story: Story, step: string, message: string) => {
   story.tell('action.failed', { step, action: 'a' }, { message, ms: 10 })
   story.pass(10)
 }
+
+describe('the report on a restore', () => {
+  const members = [
+    {
+      name: 'etcd-1',
+      host: 'h1',
+      reachable: true,
+      healthy: true,
+      serves: 'yes',
+      why: '',
+      isLeader: true,
+      isLearner: false,
+      version: '3.6.16',
+      lag: 0,
+    },
+  ]
+  const restore = (story: Story) => {
+    const tell = (name: string, output: Json) =>
+      action(story, { step: name, action: name }, 'read', () => output)
+    const hosts = [{ host: 'h1', member: 'etcd-1', reachable: true, answers: true }]
+    tell('recover.survey', { lost: false, verdict: 'no', hosts, knownRevision: 150 })
+    tell('backup.point', { host: 'h9', path: '/b', revision: 100 })
+    tell('changes.apply', { path: '?' })
+    tell('etcd.backup', { revision: 170 })
+    tell('service.stopTogether', {})
+    tell('etcd.restore', {})
+    tell('etcd.inspect', { members })
+    tell('etcd.inspect', { members: members.map((one) => ({ ...one, healthy: false, serves: 'unknown' })) })
+  }
+  const { recovery, cluster } = reportOf(restore, 'done')
+
+  test('tells a planned stop from a lost quorum, and counts the loss up to the last backup', () => {
+    expect(recovery).toMatchObject({ planned: true, source: { revision: 100, lost: 70 } })
+  })
+
+  test('says that revoked leases are back', () => {
+    expect(recovery && recoveryLines(recovery).join()).toContain(revivedLeases)
+  })
+
+  test('keeps the last state that was seen if no member answers a later check', () => {
+    expect(cluster?.after.members).toMatchObject([{ healthy: true }])
+  })
+})
 
 test('without events there is no report', () => {
   expect(reportBuilder().report()).toBeUndefined()

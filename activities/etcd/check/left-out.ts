@@ -7,6 +7,7 @@ import type { Inspection } from '../inspect/inspection.ts'
 import { ifAsked } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { findReturnedWrites } from './returned-writes.ts'
 
 export const inventoryLeftOut = defineAction({
   name: 'inventory.leftOut',
@@ -23,12 +24,17 @@ export const inventoryLeftOut = defineAction({
       .array(z.string())
       .describe('Why a person must check a host before it is fenced, one sentence each'),
     away: z.array(z.string()).describe('Hosts that still do not answer'),
+    written: z
+      .array(z.string())
+      .describe('What hosts that are back have accepted as a quorum of their own, as sentences'),
   }),
   example: { cluster: 'demo' },
+  complete: (given) => ({ written: [], ...given }),
+  timeoutMs: 30 * 60_000,
   run: async ({ cluster }, context) => {
     const source = clusterNamed(context.inventory, cluster)
     const { leftOut = [] } = source
-    if (leftOut.length === 0) return { back: [], foreign: [], away: [] }
+    if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [] }
     const seen = await inspectAsItIs(context, cluster)
     const looks = await Promise.all(leftOut.map((host) => lookAt(context, { source, seen, host })))
     const hosts = (state: Look['state']) =>
@@ -37,6 +43,7 @@ export const inventoryLeftOut = defineAction({
       back: hosts('back'),
       foreign: looks.flatMap(({ why }) => why ?? []),
       away: hosts('away'),
+      written: await findReturnedWrites(context, cluster, hosts('back')),
     }
   },
 })

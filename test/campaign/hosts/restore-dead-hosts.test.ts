@@ -79,7 +79,7 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     expect(again.members.filter(({ leader }) => leader !== '0')).toHaveLength(3)
     // The restored cluster has a new ID. The inventory contains the old one, by which etcd-fence-returned finds the host.
     const fencing = await world.start('etcd-fence-returned', { cluster: 'demo' })
-    expect((await fencing.result()).outputs).toEqual({ fenced: [dead1], away: [dead2] })
+    expect((await fencing.result()).outputs).toEqual({ fenced: [dead1], away: [dead2], written: [] })
     expect(
       await sh(world, dead1 ?? '', 'systemctl is-active etcd; ls -d /var/lib/etcd /var/lib/etcd.quorate-*'),
     ).toMatch(/^(inactive|failed)\n\/var\/lib\/etcd\.quorate-\S+$/)

@@ -1,0 +1,43 @@
+import { attempt } from '../../common/failure.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { ifAnswered } from '../client/errors.ts'
+import { allKeys, type StoredKey } from '../client/keyspace.ts'
+import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { keyNames } from '../keys/staged.ts'
+
+const mostKeys = 20
+
+/** Says what returned hosts hold that their cluster lacks, if they have formed their old quorum. */
+export async function findReturnedWrites(
+  context: ActionContext,
+  cluster: string,
+  returned: readonly string[],
+): Promise<string[]> {
+  const { signal } = context
+  const statuses = await Promise.all(
+    returned.map((host) => ifAnswered(context.cluster(cluster).endpoint(host).status({ signal }))),
+  )
+  const led = returned.filter((_, at) => (statuses[at]?.leader ?? '0') !== '0')
+  if (led[0] === undefined) return []
+  const [host] = led
+  const found = await attempt(() => findNewerKeys(context, cluster, host))
+  const quorum = `The old members on ${led.join(', ')} have formed a quorum and accept writes, which do not reach ${cluster}.`
+  if ('why' in found) return [`${quorum} Their keys could not be compared: ${found.why}`]
+  if (found.value.length === 0) return [`${quorum} Their newest key is the same in ${cluster}.`]
+  return [
+    `${quorum} ${cluster} lacks these keys of theirs, or has another version, newest first: ${keyNames(found.value).join(', ')}. Their data is set aside, not deleted.`,
+  ]
+}
+
+/** Returns the newest keys of an old member, down to the first that the cluster has from the same write. */
+async function findNewerKeys(context: ActionContext, cluster: string, host: string) {
+  const old = context.cluster(cluster).endpoint(host).keyspace(context.signal)
+  const present = (await servingEndpoint(context, cluster)).keyspace(context.signal)
+  let newest: StoredKey[] = []
+  for await (const key of old.list(allKeys, (await old.now()).revision))
+    if (key.modRevision > (newest[mostKeys - 1]?.modRevision ?? 0))
+      newest = [...newest, key].toSorted((a, b) => b.modRevision - a.modRevision).slice(0, mostKeys)
+  const held = await Promise.all(newest.map(({ key }) => present.get(key, 0)))
+  const shared = newest.findIndex(({ modRevision }, at) => held[at]?.modRevision === modRevision)
+  return shared < 0 ? newest : newest.slice(0, shared)
+}
