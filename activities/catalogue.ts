@@ -55,6 +55,8 @@ import { kubernetesLost } from './kubernetes/lost.ts'
 import { kubernetesPods } from './kubernetes/pods.ts'
 import { kubernetesStart, kubernetesStop } from './kubernetes/switch.ts'
 import { kubernetesUnknownPods } from './kubernetes/unknown-pods.ts'
+import { recoverChoose, recoverSurvivor } from './etcd/restore/choose.ts'
+import { recoverQuestion } from './etcd/restore/question.ts'
 import { recoverPlan } from './etcd/restore/plan.ts'
 import { certificatesPut, certificatesRestore, certificatesStage } from './etcd/reconfigure/certificates.ts'
 import { reconfigureCheck } from './etcd/reconfigure/check.ts'
@@ -76,8 +78,7 @@ import { quorumCheck } from './etcd/restore/quorum-check.ts'
 import { restoreSnapshot } from './etcd/restore/restore.ts'
 import { stageSnapshot } from './etcd/restore/restore-stage.ts'
 import { snapshotDiscard, snapshotDistribute } from './etcd/restore/snapshot-distribute.ts'
-import { snapshotFits } from './etcd/restore/snapshot-fits.ts'
-import { snapshotVerify } from './etcd/restore/snapshot-verify.ts'
+import { snapshotFits, snapshotVerify } from './etcd/restore/snapshot-verify.ts'
 import { recoverRecheck } from './etcd/restore/recheck.ts'
 import { recoverSurvey } from './etcd/restore/survey.ts'
 import { survivorForce, survivorTry } from './etcd/restore/survivor.ts'
@@ -147,7 +148,10 @@ const all: readonly Action[] = [
   quorumCheck,
   recoverSurvey,
   recoverRecheck,
+  recoverChoose,
   recoverPlan,
+  recoverSurvivor,
+  recoverQuestion,
   survivorTry,
   survivorForce,
   stageSnapshot,

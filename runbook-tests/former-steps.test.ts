@@ -26,11 +26,14 @@ steps:
 }
 
 test.each([
-  ['etcd-recover', 'fromSnapshot/call-1/consent/approve-1', 'fromSnapshot/consent'],
-  ['etcd-recover', 'theirs/steps-8/fromSurvivor/call-1/consent', 'theirs/steps-8/fromSurvivor/consent'],
-  ['etcd-recover', 'fromSnapshot/call-1', 'fromSnapshot'],
-  ['etcd-restore-snapshot', 'ready/fence[h1]/data', 'fence[h1]/parallel-2/data'],
-  ['etcd-restore-snapshot', 'restore[etcd-1]/configuration', 'configuration[etcd-1]/uses-1'],
+  ['etcd-recover', 'fromSnapshot/call-1/consent/approve-1', 'consent'],
+  [
+    'etcd-recover',
+    'theirs/steps-8/fromSurvivor/call-1/tried',
+    'theirs/steps-7/restore/prepared/steps-3/tried',
+  ],
+  ['etcd-restore-snapshot', 'ready/fence[h1]/data', 'aside[h1]/data'],
+  ['etcd-restore-to-time', 'etcd/restore[h1]/restored', 'restore[h1]/restored'],
   ['etcd-enable-tls', 'peers/peersMembers[etcd-2]/peersNow', 'peersMembers[etcd-2]/now'],
   ['etcd-enable-tls', 'trials[etcd-2]/uses-2', 'trials[etcd-2]/call-1/uses-2'],
   ['kubernetes-restore', 'steps-7/stopServers[h1]/uses-1', 'stopServers/forEach-1[h1]/uses-1'],

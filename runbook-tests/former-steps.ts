@@ -13,20 +13,50 @@ const tlsRounds = ['trust', 'peers', 'clients'].flatMap((round): [string, string
   [round, `${round}Members`],
 ])
 
+/** The recoveries called each other, and now call the same parts. "" stands for a call or a group that is gone. */
+const restoreSteps = {
+  fromSnapshot: '',
+  fromSurvivor: '',
+  renewed: '',
+  ahead: '',
+  'ready/fence': 'fence',
+  'ready/stage': 'stage',
+  'fence/data': 'aside/data',
+  'fence/configuration': 'restore/configuration',
+  'changes/point': 'point',
+  'changes/later': 'changes',
+  later: 'changes',
+  missing: 'record',
+}
+const kubernetesSteps = {
+  'fromSnapshot/snapshot': '',
+  'fromSurvivor/survivor': '',
+  'agree/prepared': '',
+  agree: '',
+  ...restoreSteps,
+}
+
 /** The IDs that have changed, by runbook. A step that only moved into a group, a part or a call needs no entry. */
 const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'etcd-bootstrap': { 'records/dns': 'dns', records: 'dns' },
   'etcd-downgrade': { well: 'now' },
   'etcd-enable-tls': Object.fromEntries(tlsRounds),
   'etcd-readdress-rolling': { back: 'joined' },
+  'etcd-recover': restoreSteps,
   'etcd-reconfigure': { well: 'now', back: 'joined' },
   'etcd-replace-member': { 'destination/check': 'check' },
-  'etcd-restore-snapshot': {
-    'ready/fence': 'fence',
-    'ready/stage': 'stage',
-    'restore/configuration': 'configuration/uses-1',
+  'etcd-restore-snapshot': restoreSteps,
+  'etcd-restore-survivor': restoreSteps,
+  'etcd-restore-to-time': {
+    ...kubernetesSteps,
+    'kubernetes/before': 'plane',
+    etcd: '',
+    kubernetes: '',
+    quorum: 'survey',
+    fits: 'plan',
   },
   'etcd-rolling-upgrade': { well: 'now' },
+  'kubernetes-restore': kubernetesSteps,
 }
 
 interface Segment {
@@ -94,7 +124,10 @@ function rename(segments: readonly Segment[], [from, to]: readonly [string, stri
   const at = segments.findIndex((_, start) => former.every((id, next) => segments[start + next]?.id === id))
   if (at < 0) return segments
   const iteration = segments.slice(at, at + former.length).find((each) => each.iteration)?.iteration ?? ''
-  const now = to.split('/').map((id, index) => ({ id, iteration: index === 0 ? iteration : '' }))
+  const now = (to === '' ? [] : to.split('/')).map((id, index) => ({
+    id,
+    iteration: index === 0 ? iteration : '',
+  }))
   return segments.toSpliced(at, former.length, ...now)
 }
 

@@ -94,7 +94,7 @@ tests:
     decide: [approve]
     expect:
       waits: [{ at: consent, message: '/Way: survivor.*off: host-3/' }]
-      includes: [recover.plan: { survivor: host-1 }, survivor.try, etcd.restore: { acknowledgeUnreachable: [host-3] }]
+      includes: [survivor.try: { host: host-1 }, etcd.restore: { acknowledgeUnreachable: [host-3] }]
       notices: [has lost its quorum, '(way: survivor) ended: done']
       outputs: { way: survivor, lost: what was never written on host-1 }
 
@@ -103,7 +103,7 @@ tests:
     given: { recover.survey: { mendFirst: The disk of host-1 is full. }, etcd.inspect: { members: [{}] } }
     decide: [approve]
     expect:
-      includes: [recover.plan: { snapshotHost: host-9, snapshotPath: /backups/b1 }, etcd.restore]
+      includes: [snapshot.distribute: { host: host-9, path: /backups/b1 }, etcd.restore]
       never: [survivor.try]
       outputs: { way: snapshot, lost: what was written after the snapshot }
 
@@ -111,7 +111,7 @@ tests:
     inputs: { way: snapshot }
     expect:
       end: waiting
-      waits: [{ at: fromSnapshot/consent, message: '/Two of three.*will be restored from/' }]
+      waits: [{ at: restore/consent, message: '/Two of three.*Restore all members from/' }]
       changes: [snapshot.distribute, etcd.restore.stage]
 
   - name: unless the question is to come first

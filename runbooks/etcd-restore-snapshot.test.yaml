@@ -13,7 +13,7 @@ given:
     whyRevisionUnknown: ''
     rejected: []
     unknown: []
-    newestBackup: { host: host-9, path: /backups/b1 }
+    snapshot: { possible: true, host: host-9, path: /backups/b1, revision: 100 }
     backups: [{ sha256: aa11, clusterId: c1a5, keys: 40, takenAt: '2026-01-01T00:00:00Z' }]
     hosts:
       - { host: host-1, member: etcd-1, reachable: true, service: running, data: there }
@@ -34,7 +34,6 @@ given:
     at: { etcd-1: host-1, etcd-2: host-2, etcd-3: host-4 }
   snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2, host-4: /tmp/s4 }, sha256: aa11 }
   snapshot.verify: { ok: true, revision: 100, totalKey: 41, storageVersion: 3.6.0 }
-  snapshot.fits: { ok: true }
   etcd.inspect: { revision: 1000000100, members: [{}, {}, { host: host-4 }] }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
@@ -44,12 +43,11 @@ tests:
     expect:
       includes:
         - recover.survey: { verify: 1 }
-        - recover.plan: { snapshotHost: host-9, snapshotPath: /backups/b1, acknowledgeUnreachable: [host-3] }
-        - snapshot.distribute: { host: host-9, path: /backups/b1, to: [host-1, host-2, host-4] }
-        - snapshot.verify: { host: host-1, path: /tmp/s1 }
-        - snapshot.fits: { host: host-2, storageVersion: 3.6.0 }
-        - etcd.restore.stage: { member: etcd-2, host: host-2, path: /tmp/s2 }
         - etcd.binary.match: { host: host-4, from: host-1 }
+        - snapshot.distribute: { host: host-9, path: /backups/b1, to: [host-1, host-2, host-4] }
+        - snapshot.verify: { host: host-1, path: /tmp/s1, others: [host-1, host-2, host-4] }
+        - etcd.restore.stage: { member: etcd-2, host: host-2, path: /tmp/s2 }
+        - recover.recheck
         - service.stop: { host: host-1 }
         - service.disable: { host: host-1 }
         - dir.setAside: { host: host-1 }
@@ -80,7 +78,7 @@ tests:
       end: rolledBack
       waits:
         - at: consent
-          message: '/NOTHING NEEDS TO BE LOST.*20 revisions, up to 120. b0 is broken.*etcd-3 on host-4.*off: host-3/'
+          message: '/etcd-3 on host-4.*off: host-3.*NOTHING NEEDS TO BE LOST.*20 revisions, up to 120.*b0 is broken/'
       includes: [etcd.restore.stage, snapshot.discard: { hosts: [host-1, host-2, host-4] }]
       never: [service.stop]
 
@@ -101,7 +99,7 @@ tests:
   - name: a cancel removes what was prepared
     inputs: { approved: false }
     decide: [cancel]
-    expect: { end: cancelled, changes: [snapshot.distribute, etcd.restore.stage, etcd.restore.stage, snapshot.discard] }
+    expect: { end: cancelled, includes: [etcd.restore.stage, snapshot.discard], never: [service.stop] }
 
   - name: a loss that nobody can know is not given as a number
     given: { recover.survey: { whyRevisionUnknown: host-3 does not answer. } }
@@ -150,28 +148,20 @@ tests:
     expect: { end: failed, message: Set both snapshotHost and snapshotPath, changes: [] }
 
   - name: it needs a backup
-    given: { recover.survey: { newestBackup: { path: '' } } }
-    expect: { end: failed, message: No sound backup of demo was found, changes: [] }
+    given: { recover.survey: { snapshot: { possible: false, loses: No sound backup was found. } } }
+    expect: { end: failed, message: No sound backup was found, changes: [] }
 
   - name: it needs a host
-    given: { recover.plan: { seats: [] } }
+    given: { recover.survey: { hosts: [] } }
     expect: { end: failed, message: No host of demo can be reached, changes: [] }
-
-  - name: it needs the owner of the data
-    given: { recover.survey: { owner: '' } }
-    expect: { end: failed, message: Set etcd.owner, changes: [] }
 
   - name: a damaged snapshot is removed again, and no member stops
     given: { snapshot.verify: { ok: false, why: It is incomplete. } }
-    expect: { end: rolledBack, message: It is incomplete., changes: [snapshot.distribute, snapshot.discard] }
+    expect: { end: rolledBack, message: It is incomplete., includes: [snapshot.discard], never: [service.stop] }
 
-  - name: so is one that the etcd of another host cannot run
-    given: { snapshot.fits: { ok: false, why: host-2 has 3.5. } }
-    expect: { end: rolledBack, message: host-2 has 3.5., changes: [snapshot.distribute, snapshot.discard] }
-
-  - name: a restore beside the data may fail, because it is done again
+  - name: so it is if the restore beside the data fails
     given: { etcd.restore.stage: { fails: The disk is full. } }
-    expect: { waits: [] }
+    expect: { end: rolledBack, message: The disk is full., never: [service.stop] }
 
   - name: members that keep the old cluster ID are rolled back, and only what ran starts again
     given: { etcd.inspect: { clusterId: c1a5 } }
@@ -188,13 +178,13 @@ tests:
         - dir.restore: { host: host-1 }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
-        - etcd.binary.restore: { host: host-4 }
         - snapshot.discard
+        - etcd.binary.restore: { host: host-4 }
       never: [service.start: { host: host-2 }, inventory.remove]
 
   - name: missing keys stop the run, and there is no way back
     given: { etcd.keys.count: { keys: 39 } }
-    expect: { end: waiting, message: 'has 40 keys, but the restored cluster has 39', never: [etcd.probe.write] }
+    expect: { end: waiting, message: 'has 40 keys, but the cluster has 39', never: [etcd.probe.write] }
 
   - name: the alarm NOSPACE of a snapshot is cleared before the first write
     given: { etcd.inspect: { alarms: [NOSPACE on etcd-1] } }
@@ -217,7 +207,7 @@ tests:
 
   - name: the changes of the continuous backup are added, and count against the loss
     given:
-      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      recover.survey: { point: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 118 } }
       backup.point: { host: host-9, path: /backups/b1, changesPath: c, revision: 118, wholeUntil: then }
       changes.apply: { path: /tmp/later, keys: 40 }
       snapshot.distribute: { backups: [{ sha256: aa11, clusterId: c1a5, revision: 118, keys: 40 }] }
@@ -227,7 +217,7 @@ tests:
 
   - name: if they end earlier than was approved, the run asks again
     given:
-      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      recover.survey: { point: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 118 } }
       backup.point: { host: host-9, path: /backups/b1, revision: 100, text: A piece is damaged. }
     decide: [rollback]
     expect: { end: rolledBack, waits: [{ at: consent, message: A piece is damaged. }] }

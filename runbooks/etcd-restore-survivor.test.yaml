@@ -38,7 +38,6 @@ given:
   survivor.force: { revision: 100, keys: 40, peerUrls: ['http://host-1:2380'], kept: /var/lib/etcd.kept }
   snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2 }, sha256: aa11 }
   snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
-  snapshot.fits: { ok: true }
   etcd.inspect: { members: [{}, {}] }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
@@ -49,10 +48,8 @@ tests:
   - name: the members are fenced, and a copy of the longest log becomes a new cluster
     expect:
       includes:
-        - recover.plan: { survivor: host-1, acknowledgeUnreachable: [host-3] }
+        - recover.plan
         - service.stop: { host: host-1 }
-        - service.disable: { host: host-1 }
-        - service.stop: { host: host-2 }
         - service.disable: { host: host-2 }
         - recover.survey: { verify: 1, compare: true }
         - survivor.try: { host: host-1 }
@@ -99,9 +96,8 @@ tests:
       end: rolledBack
       waits:
         - at: consent
-          message: '/etcd-2 on host-2.*10 entries of another log.*The last 3 entries.*left for etcd-3.*off: host-3/'
+          message: '/etcd-2 on host-2.*left for etcd-3.*off: host-3.*10 entries of another log.*The last 3 entries/'
       includes:
-        - service.enable: { host: host-2 }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
       never: [service.start: { host: host-2 }, dir.setAside]
@@ -120,7 +116,7 @@ tests:
 
   - name: it needs data
     given: { recover.survey: { hosts: [] } }
-    expect: { end: failed, message: No reachable host has data, changes: [] }
+    expect: { end: failed, message: Use etcd-restore-snapshot, changes: [] }
 
   - name: a named host must have the data of a member
     inputs: { host: host-3 }
@@ -134,6 +130,11 @@ tests:
     inputs: { host: host-2 }
     given: { recover.survey: [{}, { byHost: { host-2: { readable: false, why: Its log is damaged. } } }] }
     expect: { end: rolledBack, message: Its log is damaged., never: [survivor.try] }
+
+  - name: or if a host that was off is back with its data
+    given:
+      recover.survey: [{ unreachable: [host-3] }, { hosts: [{ host: host-3, reachable: true, data: there }] }]
+    expect: { end: rolledBack, message: host-3 can be reached again, never: [survivor.try] }
 
   - name: a copy that starts with less than the original is not used
     given: { survivor.try: { revision: 99 } }

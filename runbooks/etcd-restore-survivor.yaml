@@ -29,152 +29,68 @@ inputs:
     default: 1000000000
     min: 0
     description: 'For a new identity: the least number to raise the revision by. 0 keeps the revision'
-  approved: { type: boolean, default: false, description: 'The loss of data was approved, such as in etcd-recover' }
+  approved: { type: boolean, default: false, description: The requester approves the data loss in advance }
   stable: { type: duration, default: 10s, description: How long the members must stay healthy }
 with:
-  host: ${{ vars.host }}
-  member: ${{ vars.member }}
-  otherwise: serves again, but has no new backup
+  choice: ${{ steps.choice }}
+  plan: ${{ steps.plan }}
+  host: ${{ vars.chosen.host }}
+  member: ${{ vars.chosen.member }}
 
 checks:
   - id: survey
     call: etcd.quorum-lost
-  - name: there is data
-    assert:
-      - that: steps.survey.hosts.exists(h, h.data == "there")
-        else: No reachable host has data of ${{ inputs.cluster }}. Use etcd-restore-snapshot.
-      - that: >-
-          inputs.host == "" || inputs.host in steps.survey.byHost && steps.survey.byHost[inputs.host].member != "" &&
-          steps.survey.byHost[inputs.host].data == "there"
-        else: ${{ inputs.host }} has no data of a member of ${{ inputs.cluster }}.
+  - id: choice
+    uses: recover.choose
+    with:
+      survey: ${{ steps.survey }}
+      way: survivor
+      host: ${{ inputs.host }}
+      identity: ${{ inputs.identity }}
+      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+      bump: ${{ inputs.bump }}
+      compare: false
   - id: plan
     uses: recover.plan
     with:
-      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-      survivor: '${{ inputs.host == "" ? steps.survey.survivor.host : inputs.host }}'
-
-steps:
-  - phase: Fence every member
-  # No old member may run while a new cluster is made from its data. A running one could crash or join the new cluster.
-  - id: fence
-    forEach: steps.survey.hosts.filter(h, h.reachable && (h.member != "" || h.data == "there"))
-    as: old
-    steps:
-      - call: etcd.fence
-        with:
-          host: ${{ old.host }}
-          service: ${{ old.service }}
-          acknowledged: ${{ inputs.acknowledgeUnreachable }}
-
-  - phase: Choose the data, and try it on a copy
-  - id: left # A stopped etcd releases its files, so the run can now read every database and log.
-    name: see what is left, now that nothing runs
-    uses: recover.survey
-    with: { verify: 1, compare: true }
-  - name: there is data that can be used
-    onFailure: rollback
-    assert:
-      - that: inputs.host != "" || steps.left.survivor.possible
-        else: 'No data directory can be used: ${{ steps.left.survivor.loses }}'
-      - that: inputs.host == "" || steps.left.byHost[inputs.host].readable
-        else: 'The data on ${{ inputs.host }} cannot be used: ${{ steps.left.byHost[inputs.host].why }}'
+      choice: ${{ steps.choice }}
   - set:
-      host: '${{ inputs.host == "" ? steps.left.survivor.host : inputs.host }}'
-      data: '${{ steps.left.byHost[inputs.host == "" ? steps.left.survivor.host : inputs.host] }}'
-  - id: loss
-    set:
-      member: ${{ vars.data.member }}
-      loss: ${{ steps.left.lossByHost[vars.host] }}
-      newest: '${{ steps.left.whyRevisionUnknown == "" ? steps.left.knownRevision : -1 }}'
-  # The run cannot tell which data is right, and the new cluster can use the data of only one member.
-  - name: choose between data that differs
-    if: inputs.host == "" && steps.left.differ != ""
-    approve:
-      message: >
-        ${{ steps.left.differ }} The log of ${{ vars.member }} on ${{ vars.host }} is the longest, so the run would use
-        its data and set the others' aside. To use another member's data, reject this, choose rollback and start again
-        with `host`.
-  - id: tried
-    name: '${{ vars.host }}: try the data of ${{ vars.member }} on a copy'
-    uses: survivor.try
-    timeout: 1h
-  - name: the copy has the expected data, and no backup is newer
-    assert:
-      - that: steps.tried.memberId == vars.data.memberId && steps.tried.revision >= vars.data.revision
-        else: >-
-          The copy of the data on ${{ vars.host }} started with revision ${{ steps.tried.revision }} and member ID
-          ${{ steps.tried.memberId }}, but the original has ${{ vars.data.revision }} and ${{ vars.data.memberId }}. Do
-          not use it. Use etcd-restore-snapshot.
-      - that: >-
-          inputs.host != "" || steps.left.newestBackup.clusterId != steps.tried.clusterId ||
-          steps.left.newestBackup.revision <= steps.tried.revision
-        else: >-
-          The newest sound backup is at revision ${{ steps.left.newestBackup.revision }}, but the data of
-          ${{ vars.member }} only at ${{ steps.tried.revision }}. Restore the backup (etcd-restore-snapshot), or set
-          host to use this data anyway.
-  - id: ahead
-    if: inputs.identity == "new" && !inputs.approved
-    call: etcd.stage-restore
-    with:
-      snapshotHost: ${{ vars.host }}
-      snapshotPath: ${{ steps.tried.path }}
-      hosts: ${{ steps.plan.hosts }}
-      newPrograms: ${{ steps.plan.newPrograms }}
-      at: ${{ steps.plan.at }}
-      initialCluster: ${{ steps.plan.initialCluster }}
-      known: ${{ [steps.left.knownRevision, steps.left.knownIndex].max() }}
-      bump: ${{ inputs.bump }}
-    onFailure: rollback
-  - id: consent
-    name: accept the loss of newer writes
-    always: # After a no, a person decides whether the members start again.
-      - if: outcome != "done" && inputs.identity == "new"
-        uses: snapshot.discard
-        with:
-          hosts: ${{ steps.plan.hosts }}
-    approve:
-      inAdvance: inputs.approved
-      covers:
-        harm: data-loss
-        source: ${{ vars.host }}
-        revision: ${{ steps.tried.revision }}
-        knownRevision: ${{ vars.newest }}
-      message: >
-        **${{ inputs.cluster }}** will be restored from the data of ${{ vars.member }} on ${{ vars.host }}: revision
-        ${{ steps.tried.revision }}, ${{ steps.tried.keys }} keys, log up to index ${{ vars.data.index }} of term
-        ${{ vars.data.term }}.
+      chosen: ${{ steps.choice }}
 
-
-        ${{ steps.left.needless }}
-
-
-        **Writes that will be lost**: ${{ vars.loss.text }}
-
-
-        Identity: ${{ inputs.identity }}. The restored members will be ${{ steps.plan.placement }}.
-
-        Hosts that you confirm are off:
-        ${{ inputs.acknowledgeUnreachable.size() == 0 ? 'none' : inputs.acknowledgeUnreachable.join(', ') }}.
-
-  - phase: Make a cluster of the data
+steps: # After a rejection, a person decides whether the fenced members start again.
   - id: renewed
-    name: restore the copied data on all members, as a new cluster
+    name: restore a copy of the data on all members, as a new cluster
     if: inputs.identity == "new"
-    call: etcd-restore-snapshot
-    with:
-      snapshotHost: ${{ vars.host }}
-      snapshotPath: ${{ steps.tried.path }}
-      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-      bump: ${{ inputs.bump }}
-      keys: ${{ steps.tried.keys }}
-      approved: true
-      stable: ${{ inputs.stable }}
+    steps:
+      - id: prepared
+        call: etcd.prepare-restore
+        with:
+          approved: ${{ inputs.approved }}
+      - set:
+          chosen: ${{ steps.prepared.choice }}
+      - call: etcd.replace-cluster
+        with:
+          restore: ${{ steps.prepared.restore }}
+          withData: ${{ steps.prepared.withData }}
+          stable: ${{ inputs.stable }}
   - id: forced
     name: make the data a cluster of one, and grow it back
     if: inputs.identity == "same"
     steps:
+      - id: survivor
+        call: etcd.try-survivor
+      - set:
+          chosen: ${{ steps.survivor }}
+      - id: question
+        uses: recover.question
+        with:
+          choice: ${{ vars.chosen }}
+      - call: etcd.ask-recovery
+        with:
+          question: ${{ steps.question }}
+          approved: ${{ inputs.approved }}
       - id: others
-        forEach: steps.left.hosts.filter(h, h.host != vars.host && h.data == "there")
+        forEach: vars.chosen.survey.hosts.filter(h, h.host != vars.chosen.host && h.data == "there")
         as: old
         steps:
           - id: aside
@@ -185,25 +101,21 @@ steps:
       - id: force
         uses: survivor.force
         with:
-          loss:
-            source: ${{ vars.host }}
-            revision: ${{ steps.tried.revision }}
-            knownRevision: ${{ vars.newest }}
+          loss: ${{ steps.question.loss }}
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-        timeout: 1h
         noReturn: >-
-          The data of ${{ vars.member }} now forms a cluster of its own. A copy of the old data is kept beside it.
+          The data of ${{ vars.chosen.member }} now forms a cluster of its own. A copy of the old data is kept beside it.
       - name: it has the same data as its copy
         assert:
-          - that: steps.force.revision == steps.tried.revision && steps.force.keys == steps.tried.keys
+          - that: steps.force.revision == vars.chosen.revision && steps.force.keys == vars.chosen.keys
             else: >-
-              ${{ vars.member }} started with revision ${{ steps.force.revision }} and ${{ steps.force.keys }} keys, but
-              its copy had ${{ steps.tried.revision }} and ${{ steps.tried.keys }}. The old data is kept in
+              ${{ vars.chosen.member }} started with revision ${{ steps.force.revision }} and ${{ steps.force.keys }} keys, but
+              its copy had ${{ vars.chosen.revision }} and ${{ vars.chosen.keys }}. The old data is kept in
               ${{ steps.force.kept }}.
       - uses: etcd.config.write
         with:
-          from: ${{ vars.host }}
-          initialCluster: ${{ steps.force.peerUrls.map(url, vars.member + '=' + url).join(',') }}
+          from: ${{ vars.chosen.host }}
+          initialCluster: ${{ steps.force.peerUrls.map(url, vars.chosen.member + '=' + url).join(',') }}
           state: existing
           settings: { force-new-cluster: '' } # With this setting, etcd would make a new cluster at every start.
       - uses: service.enable
@@ -211,16 +123,16 @@ steps:
         with:
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       - id: alone
-        name: ${{ vars.member }} serves as a cluster of one
+        name: ${{ vars.chosen.member }} serves as a cluster of one
         gate: etcd.inspect
         with: { hash: false }
         until: >-
-          gate.voters == 1 && gate.leader == vars.member && gate.byName[vars.member].healthy &&
-          gate.byName[vars.member].peerHost == vars.host && gate.revision >= steps.tried.revision
+          gate.voters == 1 && gate.leader == vars.chosen.member && gate.byName[vars.chosen.member].healthy &&
+          gate.byName[vars.chosen.member].peerHost == vars.chosen.host && gate.revision >= vars.chosen.revision
         stable: ${{ inputs.stable }}
         every: 200ms
       - id: gone
-        forEach: steps.left.hosts.filter(h, h.member != "" && h.host != vars.host)
+        forEach: vars.chosen.survey.hosts.filter(h, h.member != "" && h.host != vars.chosen.host)
         as: other
         steps:
           - uses: inventory.remove
@@ -229,7 +141,7 @@ steps:
               keepHost: ${{ other.reachable }}
       - call: etcd.try-backup
       - id: grow # Each member joins as a learner, because a second voter would block all writes until it has started.
-        forEach: steps.plan.seats.filter(s, s.former != vars.member)
+        forEach: steps.plan.seats.filter(s, s.former != vars.chosen.member)
         as: seat
         steps:
           - call: etcd-add-member
@@ -242,21 +154,24 @@ steps:
       - call: etcd.try-backup
       - call: etcd-after-change
   - id: after
-    uses: etcd.inspect
+    gate: etcd.inspect
     with: { recent: true }
+    until: gate.leader != ""
+  - set:
+      loss: ${{ vars.chosen.survey.lossByHost[vars.chosen.host] }}
 
 outputs:
-  survivor: ${{ vars.member }}
-  host: ${{ vars.host }}
+  survivor: ${{ vars.chosen.member }}
+  host: ${{ vars.chosen.host }}
   identity: ${{ inputs.identity }}
-  revisionOfSurvivor: ${{ steps.tried.revision }}
-  keys: ${{ steps.tried.keys }}
-  snapshot: ${{ steps.tried.path }}
+  revisionOfSurvivor: ${{ vars.chosen.revision }}
+  keys: ${{ vars.chosen.keys }}
+  snapshot: ${{ vars.chosen.path }}
   lost: '${{ vars.loss.entries == 0 && vars.loss.dropped == 0 ? "" : "Later writes: " + vars.loss.text }}'
   entriesLost: ${{ vars.loss.entries }} # -1 if nobody can know the number. `lost` has the reason.
   entriesDropped: ${{ vars.loss.dropped }}
-  notSeen: ${{ steps.left.hosts.map(h, h.member != "" && h.data == "unknown", h.host) }}
-  clusterIdBefore: ${{ steps.left.clusterId }}
+  notSeen: ${{ vars.chosen.survey.hosts.map(h, h.member != "" && h.data == "unknown", h.host) }}
+  clusterIdBefore: ${{ vars.chosen.survey.clusterId }}
   clusterId: ${{ steps.after.clusterId }}
   revision: ${{ steps.after.revision }}
   hash: ${{ steps.after.hash }}

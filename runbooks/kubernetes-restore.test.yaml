@@ -65,7 +65,7 @@ tests:
     decide: [approve]
     expect:
       waits: [{ at: consent, message: Whole until then. }]
-      includes: [changes.apply, etcd.restore.stage, kubernetes.stop, snapshot.distribute: { path: /tmp/later }]
+      includes: [changes.apply, snapshot.distribute: { path: /tmp/later }, etcd.restore.stage, kubernetes.stop]
 
   - name: can ask before it touches anything, and says what stops
     inputs: { prepare: false }
@@ -79,13 +79,14 @@ tests:
     given:
       recover.plan:
         seats: [{ member: host-1, host: host-1 }, { member: host-4, host: host-4, moved: true }]
+        hosts: [host-1, host-4]
         left: [host-3]
     expect:
       end: waiting
       changes: []
       waits:
         - at: consent
-          message: '/deleted after.*exist again.*host-1 on host-1, host-4 on host-4. The margin is 0.*left for host-3.*No API server runs on host-4/'
+          message: '/host-4 on host-4. The margin is 0.*left for host-3.*No API server runs on host-4.*deleted after.*exist again/'
 
   - name: a named snapshot that is damaged is refused before the control plane stops
     inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
@@ -121,7 +122,7 @@ tests:
     expect: { end: failed, message: The disk of host-1 is full., changes: [] }
 
   - name: nothing is restored where members only have to be started
-    given: { recover.survey: { recommend: start, because: Two members have their data. } }
+    given: { recover.survey: { recommend: start, startable: [host-1], because: Two members have their data. } }
     expect: { end: failed, message: '/Nothing has to be lost.*etcd-recover/', changes: [] }
 
   - name: it says so when nothing is left

@@ -1,22 +1,26 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.fence
-description: Stops etcd in a cluster without quorum, and keeps it from starting. A rollback takes both back.
+description: Stops every old member that can be reached, and keeps it from starting. A rollback takes both back.
 inputs:
   cluster: { type: cluster }
-  host: { type: host }
-  service: { type: string, description: 'The state of its etcd, as recover.survey found it' }
-  acknowledged: { type: list, description: Hosts that a person confirms are off }
+  choice: { type: output, of: recover.choose }
+  plan: { type: output, of: recover.plan }
 with:
-  host: ${{ inputs.host }}
+  host: ${{ old.host }}
 steps:
-  - id: stop
-    uses: service.stop
-    undo:
-      - if: inputs.service == "running"
-        uses: service.start
-        with:
-          acknowledgeUnreachable: ${{ inputs.acknowledged }}
-  - id: disable
-    uses: service.disable
-    undo: service.enable
+  - id: fence # A member that runs without a quorum could crash, or join the new cluster.
+    forEach: inputs.choice.survey.hosts.filter(h, h.host in inputs.choice.oldHosts + inputs.plan.hosts)
+    as: old
+    maxParallel: 10
+    steps:
+      - id: stop
+        uses: service.stop
+        undo:
+          - if: old.service == "running" && inputs.choice.survey.lost # Else etcd-stop-cluster starts them together.
+            uses: service.start
+            with:
+              acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}
+      - id: disable
+        uses: service.disable
+        undo: service.enable

@@ -10,6 +10,7 @@ checks:
     uses: recover.survey
     with:
       verify: ${{ inputs.verify }}
+      compare: false
   - name: the quorum is lost
     assert:
       - that: steps.survey.lost || steps.survey.verdict == "no"

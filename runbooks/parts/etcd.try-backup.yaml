@@ -4,7 +4,6 @@ name: etcd.try-backup
 description: Takes a backup, and only tells people if that fails. Its outputs are empty then.
 inputs:
   cluster: { type: cluster }
-  otherwise: { type: string, description: 'How the notice begins, after the name of the cluster' }
 steps:
   - set: { path: '', host: '' }
   - id: saved # The host of the backups may be among the lost ones.
@@ -17,8 +16,7 @@ steps:
           host: ${{ steps.backup.host }}
     rescue:
       - notify:
-          message: >-
-            ${{ inputs.cluster }} ${{ inputs.otherwise }}: ${{ failure.message }} Repair that, then run etcd-backup.
+          message: '${{ inputs.cluster }} has no backup yet: ${{ failure.message }} Repair that, then run etcd-backup.'
 outputs:
   path: ${{ vars.path }}
   host: ${{ vars.host }}

@@ -65,7 +65,7 @@ describeOnKubeadm('the control plane of kubeadm', () => {
     const acknowledged = new Map(writer.acknowledged())
     const inputs = { way: 'snapshot', acknowledgeUnreachable: dead, stable: '1s' }
     const restoring = await run('kubernetes-restore', inputs)
-    expect(await approve(restoring)).toContain(`control plane stops** on ${survivor}`)
+    expect(await approve(restoring)).toContain(`control plane stops on ${survivor}`)
     expect((await restoring.result()).outputs).toMatchObject({
       restoredRevision: revision,
       apiServers: [survivor],

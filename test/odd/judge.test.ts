@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import type { Harm } from '../../dsl/program/harm.ts'
 import {
   type Diagnosis,
   judgeAdvice,
@@ -10,6 +11,7 @@ import {
   type RunSeen,
   whyUnhealthy,
 } from './judge.ts'
+import type { Outcome } from './operator.ts'
 import type { Sight } from './witness.ts'
 
 const member = (host: string, keys = ['a', 'b']) => ({
@@ -48,29 +50,28 @@ test.each<[string, Sight]>([
 
 describe('no write is lost without a consent that named the loss', () => {
   const lost = [{ key: 'b', revision: 9 }]
-  const ways =
-    'A survivor (h1, revision 8) loses: Nothing that another has.\nA snapshot (revision 5) loses: the rest.'
+  const covering = (harm: Partial<Harm>) => [
+    { message: 'Go on?', harm: { cluster: 'demo', kind: 'data-loss' as const, ...harm } },
+  ]
 
   test('a write that one member lacks is lost', () => {
     const sight = { ...healthy, serving: [member('h1'), member('h2', ['a'])] }
     expect(lostWrites([{ key: 'a', revision: 8 }, ...lost], sight)).toEqual(lost)
   })
 
-  test.each<[string[], RegExp]>([
-    [['Writes after revision 8 will be lost.'], none],
-    [[`${ways}\nWay: snapshot.`], none],
+  test.each<[Outcome['approved'], RegExp]>([
+    [covering({ revision: 8 }), none],
+    [covering({ revision: 5, knownRevision: 9 }), none],
     [[], /none was asked/],
-    [['Go on?'], /no approved question said so/],
-    [['Writes after revision 9 will be lost.'], /no approved question/],
-    [['Writes after revision 8 will be lost: 0 revisions.'], /no approved question/],
-    [[`${ways}\nWay: survivor.`], /no approved question/],
-    [[`${ways}\nWay: start.`], /no approved question/],
+    [[{ message: 'Writes after revision 8 will be lost.' }], /no approved question said so/],
+    [covering({ revision: 9 }), /no approved question/],
+    [covering({ revision: 8, knownRevision: 8 }), /no approved question/],
+    [covering({}), /no approved question/],
+    [covering({ kind: 'change' }), /no approved question/],
   ])('%j', (approved, wanted) => expect(judgeLoss(lost, approved, false) ?? 'none').toMatch(wanted))
 
   test('no consent covers a loss that was needless', () =>
-    expect(judgeLoss(lost, ['Writes after revision 8 will be lost.'], true) ?? 'none').toMatch(
-      /a disk still had them/,
-    ))
+    expect(judgeLoss(lost, covering({ revision: 8 }), true) ?? 'none').toMatch(/a disk still had them/))
 })
 
 describe('a run ends well, or is refused before its first change, as its plan said', () => {

@@ -1,3 +1,4 @@
+import type { Approval } from '../../workflows/contract/ports.ts'
 import type { Outcome, Planned } from './operator.ts'
 import { type Sight, sightText, type Write } from './witness.ts'
 
@@ -23,7 +24,7 @@ export const lostWrites = (acknowledged: readonly Write[], { serving }: Sight): 
 /** Rule 1: no acknowledged write is lost without a consent that named the loss. */
 export function judgeLoss(
   lost: readonly Write[],
-  approved: readonly string[],
+  approved: Outcome['approved'],
   isAvoidable: boolean,
 ): Complaint {
   if (lost.length === 0) return undefined
@@ -31,20 +32,13 @@ export function judgeLoss(
   const what = `${lost.length} acknowledged writes are lost, from revision ${first}`
   if (isAvoidable) return `${what}, although a disk still had them.`
   if (approved.some((question) => namesLoss(question, first))) return undefined
-  return `${what}, and no approved question said so: ${approved.join(' | ') || 'none was asked'}`
+  return `${what}, and no approved question said so: ${approved.map(({ message }) => message).join(' | ') || 'none was asked'}`
 }
 
-/** A question must say that writes are lost after a revision before the first lost one. It must not call them none. */
-function namesLoss(question: string, firstLost: number): boolean {
-  // etcd-recover describes all ways, and only the chosen one counts.
-  const way = /Way: (\w+)/.exec(question)?.[1]
-  // A restore also tells of another way, which would lose nothing.
-  const lines = question.split('\n').filter((line) => !line.startsWith('NOTHING NEEDS'))
-  const passage =
-    way === undefined ? lines.join('\n') : (lines.find((line) => line.startsWith(`A ${way}`)) ?? '')
-  const revision = /revision (\d+)/.exec(passage)?.[1]
-  const denies = /\b0 revisions|nothing (is|that)|none that/i.test(passage)
-  return /los[est]/i.test(passage) && Number(revision) < firstLost && !denies
+/** An approval must cover a data loss after a revision before the first lost one. It must not call that loss empty. */
+function namesLoss({ harm }: Pick<Approval, 'harm'>, firstLost: number): boolean {
+  const { kind, revision = Infinity, knownRevision = Infinity } = harm ?? {}
+  return kind === 'data-loss' && revision < firstLost && knownRevision >= firstLost
 }
 
 export interface RunSeen {

@@ -7,6 +7,7 @@ import { openConnection, type TemporalConnection } from '../../client/connection
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
+import type { Approval } from '../../workflows/contract/ports.ts'
 import type { RunResult } from '../../workflows/contract/run-api.ts'
 import { growingHistory } from '../support/growing.ts'
 import { type Inputs, runWithId, type Started, startRun, workerProcess } from '../support/world.ts'
@@ -16,7 +17,7 @@ export interface Outcome {
   /** `stuck`: it waited for a decision on a failed step, or did not end. */
   readonly end: 'done' | 'failed' | 'stuck'
   readonly message: string
-  readonly approved: readonly string[]
+  readonly approved: readonly Pick<Approval, 'message' | 'harm'>[]
   readonly outputs: Readonly<Record<string, unknown>>
 }
 
@@ -167,7 +168,7 @@ export class Operator {
   }
 
   async #attend(run: Started): Promise<Outcome> {
-    const approved: string[] = []
+    const approved: Approval[] = []
     const ending = (end: Outcome['end'], message: string, outputs = {}) => ({
       end,
       message,
@@ -192,7 +193,7 @@ export class Operator {
       const view = (await run.status().catch(() => undefined))?.view
       const waiting = view?.waiting
       if (waiting?.approval) {
-        approved.push(waiting.approval.message)
+        approved.push(waiting.approval)
         await approve(run, waiting.ask)
       } else if (waiting) return stuck(`${waiting.failure.summary}: ${waiting.failure.message}`)
       if (Date.now() > deadline) {

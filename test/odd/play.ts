@@ -14,7 +14,7 @@ import {
   lostWrites,
   whyUnhealthy,
 } from './judge.ts'
-import type { Operator } from './operator.ts'
+import type { Operator, Outcome } from './operator.ts'
 import { bootHosts, installCluster, Site } from './site.ts'
 import { whileSlow } from './slowness.ts'
 import { type Sight, sightText } from './witness.ts'
@@ -61,7 +61,7 @@ class Play {
   readonly story: string[] = []
   readonly #beganMs = Date.now()
   /** The questions that were approved since the writes were last counted. */
-  #approved: string[] = []
+  #approved: Outcome['approved'][number][] = []
   #wentBack = false
 
   constructor(drawn: Case) {

@@ -23,7 +23,22 @@ const retired: readonly (readonly [fact: RegExp, why: string])[] = [
   [/^variable QUORATE_CALL_STACKS$/, 'Call stacks are always on.'],
   [/^runbook etcd-rolling-restart step members\/(stop|start) /, 'One step "restart" does both.'],
   [/ step (\S+\/)?ready parallel$/, 'A restore stages before its question, and fences after it.'],
-  [/ step (\S+\/)?others\/seen uses snapshot\.verify$/, 'This reading step is now a snapshot.fits.'],
+  [
+    /^runbook \S*(recover|restore)\S* step (\S+\/)?others(\/seen .*| forEach)$/,
+    'snapshot.verify asks all hosts.',
+  ],
+  [
+    /^runbook \S*(recover|restore)\S* step \S+ (steps|set|call etcd[-.](restore-s|stage|still|prepare|quorum)\S+|call kubernetes-restore)$/,
+    'The recoveries call the same parts instead of each other. These steps only held others.',
+  ],
+  [
+    /^runbook (etcd-recover|etcd-restore-to-time|kubernetes-restore) step \S+\/forced\//,
+    'Only etcd-restore-survivor can keep the identity, so these steps never ran.',
+  ],
+  [
+    /^runbook etcd-restore-to-time step \S+ uses etcd\.quorum\.check$/,
+    'The survey tells whether the quorum is lost.',
+  ],
 ]
 
 const linesOf = (text: Buffer): readonly string[] => text.toString().trimEnd().split('\n')
@@ -99,12 +114,12 @@ test.each([
   expect(breaks(today, without)).toContain(fact)
 })
 
-test.each([
-  'step gone approve',
-  'step consent uses etcd.inspect',
-  'step fromSnapshot/tried uses survivor.try',
-])('a released "%s" of etcd-recover would be reported', (step) =>
-  expect(breaks([...today, `runbook etcd-recover ${step}`], today)).toEqual([`runbook etcd-recover ${step}`]),
+test.each(['step gone approve', 'step consent uses etcd.inspect', 'step again/tried uses survivor.try'])(
+  'a released "%s" of etcd-recover would be reported',
+  (step) =>
+    expect(breaks([...today, `runbook etcd-recover ${step}`], today)).toEqual([
+      `runbook etcd-recover ${step}`,
+    ]),
 )
 
 test('a new required input is found, except in a new action', () => {

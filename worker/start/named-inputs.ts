@@ -39,6 +39,7 @@ const special: Readonly<Record<string, NamedInputs>> = {
 
 /** These inputs name a host, a bucket or the worker's machine. The action checks the last two. */
 const places: Readonly<Record<string, string>> = {
+  'recover.choose': 'host',
   'recover.plan': 'snapshotHost',
   'snapshot.distribute': 'host',
 }

@@ -13,8 +13,8 @@ export function questionText(waiting: Waiting, waitedMs?: number): string {
   const { approval, failure } = waiting
   const verb = waitedMs === undefined ? 'waits' : `has waited ${elapsed(waitedMs)}`
   const whole = approval?.message.replaceAll('**', '').trim() ?? failure.message
-  // The end of a question says what a yes means.
+  // A recovery names its loss before its evidence, and other questions say at their end what an approval means.
   const message =
-    whole.length > 2500 ? `${shortened(whole, 1000)}\n${whole.slice(-1499).replace(/^\S*/, '…')}` : whole
+    whole.length > 2500 ? `${shortened(whole, 1900)}\n${whole.slice(-599).replace(/^\S*/, '…')}` : whole
   return `${verb} for ${waitedFor(waiting)}: ${failure.summary}\n${message}`
 }

@@ -4,23 +4,17 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { readMatchOutlook } from '../upgrade/match.ts'
 import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
-import { memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { movable } from '../data/preconditions.ts'
 import { podKeepsDataInPlace } from '../config/pod-data.ts'
 import { startObstacles } from '../service/start-obstacles.ts'
-import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
-import { hasBegun, ownerKnown, programsInstalled, restoreNeeds, snapshotNeed } from './preconditions.ts'
-import { snapshotDecryptable } from './snapshot-distribute.ts'
+import { hasBegun, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { whyTooOld } from './snapshot-verify.ts'
 import { checkSurvivor } from './survivor-preconditions.ts'
 
 interface Restore {
   readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
-  /** All hosts of the cluster that answer. */
-  readonly answering: readonly string[]
   readonly snapshotHost: string
   readonly snapshotPath: string
   readonly survivor: string
@@ -38,8 +32,8 @@ interface Source {
 }
 
 /**
- * Evaluates the preconditions of a restore's actions for all its hosts at once. The start of a run cannot: the snapshot
- * gets its paths, and the survivor is chosen, only after the first change.
+ * Checks what no precondition of a single action can see before the first change: whether each host has the version and
+ * the room for data that is not there yet, and whether a spare can start its member. The preflight checks the rest.
  */
 export async function canRestore(
   context: ActionContext,
@@ -50,31 +44,24 @@ export async function canRestore(
   readonly newPrograms: string[]
   readonly snapshot: NamedSnapshot | undefined
 }> {
-  const { seats, answering } = restore
-  const members = answering.filter((host) => memberOn(cluster, host) !== undefined)
-  const touched = [...new Set([...members, ...seats.map(({ host }) => host)])]
-  const [found, owner, outlooks] = await Promise.all([
+  const { seats } = restore
+  const [found, outlooks] = await Promise.all([
     sourceOf(context, cluster, restore),
-    anyOwner(context, cluster, answering),
     Promise.all(
       seats.map(({ host, model }) => readMatchOutlook(context, { cluster: cluster.name, host, from: model })),
     ),
   ])
   const source = 'is' in found ? undefined : found
-  const on = (host: string) => ({ cluster: cluster.name, host, owner })
+  const written = new Set(
+    [...seats, ...(source && !isNoHost(source.host) ? [source] : [])].map(({ host }) => host),
+  )
   const checks = [
-    ...touched.flatMap((host) => [
-      () => movable.check(on(host), context),
-      () => podKeepsDataInPlace(context.host(host), layoutOn(cluster, host)),
-    ]),
     ...seats.flatMap(({ member, host, model }, at) => {
       const { changes = false, version = '', answer = yes } = outlooks[at] ?? {}
-      const tooOld =
-        version === '' ? '' : whyTooOld(`The snapshot for ${host}`, version, source?.version ?? '')
+      const tooOld = version && whyTooOld(`The snapshot for ${host}`, version, source?.version ?? '')
       return [
         async () => allOf([answer, unlessProblems([tooOld || undefined])]),
-        async () => (changes || answer.is !== 'yes' ? yes : programsInstalled.check(on(host), context)),
-        async () => (owner === '' ? yes : ownerKnown.check(on(host), context)),
+        () => podKeepsDataInPlace(context.host(host), layoutOn(cluster, host)),
         async () => {
           if (host === model) return yes
           const asked = { member, from: model, to: host, canListen: false, hasProgram: !changes }
@@ -82,12 +69,7 @@ export async function canRestore(
         },
       ]
     }),
-    ...[
-      ...new Set([
-        ...seats.map(({ host }) => host),
-        ...(source && !isNoHost(source.host) ? [source.host] : []),
-      ]),
-    ].map((name) => () => roomOn(context, cluster, name, restore, source)),
+    ...[...written].map((name) => () => roomOn(context, cluster, name, restore, source)),
   ]
   const answers = await Promise.all(checks.map((check) => attempt(check)))
   return {
@@ -114,15 +96,15 @@ async function sourceOf(
   }
   if (path === '') return yes
   if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
-  const [found, decryptable] = await Promise.all([
-    findSnapshot(context, cluster, { host, path }),
-    snapshotDecryptable.check({ cluster: cluster.name, path }, context),
-  ])
+  const found = await findSnapshot(context, cluster, { host, path })
   if ('is' in found) return found
-  const { bytes, backup } = found
-  if (decryptable.is !== 'yes') return decryptable
-  const version = backup?.manifest.storageVersion ?? ''
-  return { host, bytes, version, needs: [], snapshot: found }
+  return {
+    host,
+    bytes: found.bytes,
+    version: found.backup?.manifest.storageVersion ?? '',
+    needs: [],
+    snapshot: found,
+  }
 }
 
 /** A survivor's copy is removed before the restore begins, so the two need not fit together. */
@@ -144,11 +126,4 @@ async function roomOn(
     ...(isSeat ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
   ]
   return allOf(await Promise.all([hasRoom(host, restoring), own.length === 0 ? yes : hasRoom(host, own)]))
-}
-
-async function anyOwner(context: ActionContext, cluster: Cluster, hosts: readonly string[]): Promise<string> {
-  const owners = await Promise.all(
-    hosts.map((host) => attempt(() => readOwner(context.host(host), layoutOn(cluster, host)))),
-  )
-  return owners.flatMap((owner) => ('value' in owner && owner.value !== '' ? [owner.value] : []))[0] ?? ''
 }

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { defineAction } from '../../engine/action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { refuseLogElsewhere } from '../config/logs-elsewhere.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
 import { hostsOf } from '../client/pool.ts'
-import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { attempt, RefusedError } from '../../common/failure.ts'
 import { fieldsOf, listOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -13,14 +13,53 @@ import { refuseStaticPod } from '../managers/static-pod.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { canRestore } from './can-restore.ts'
+import { type RecoveryChoice, recoveryChoice } from './choice.ts'
 import { unknownAbout } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-script.ts'
 
+export const placement = z.strictObject({
+  seats: z
+    .array(
+      z.strictObject({
+        member: z.string().describe('The member'),
+        former: z
+          .string()
+          .describe('Its name in the inventory. A static pod on another host is named after that host'),
+        host: z.string().describe('The host to run it on'),
+        from: z.string().describe('Its host in the inventory'),
+        model: z
+          .string()
+          .describe('The host whose configuration to copy: its own, or another one that answers'),
+        moved: z.boolean().describe('True if its host is not the one in the inventory'),
+      }),
+    )
+    .describe('The members that get a host'),
+  hosts: z.array(z.string()).describe('The hosts of these members'),
+  newPrograms: z
+    .array(z.string())
+    .describe('Spares among them that must first get the version of their model'),
+  snapshotUnknown: z.array(z.string()).describe('What nobody can know about the snapshot, as sentences'),
+  snapshotPlain: z
+    .boolean()
+    .describe('The snapshot can be verified where it lies: it is not packed, and has its hash'),
+  left: z.array(z.string()).describe('Members that get no host, to be added again later'),
+  moves: z
+    .array(z.strictObject({ former: z.string(), member: z.string(), host: z.string() }))
+    .describe('What changes in the inventory: the moved members, then those that are left, with the host ""'),
+  placement: z.string().describe('Where each member will run, and which get no host, as a clause'),
+  outlook: z
+    .string()
+    .describe('Where each member will run, and then as sentences how many may fail and which get no host'),
+  initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
+  token: z.string().describe('The initial cluster token, unique to this run'),
+  at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
+})
+
 export const recoverPlan = defineAction({
   name: 'recover.plan',
   title: 'choose the hosts of the restored cluster',
-  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Also refuses if a restore would fail on a host: for its programs, their version, its user, its directories, or the room for the named data. Changes nothing.',
+  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Also refuses if a host has too old a version of etcd or too little room for the named data, or if a spare cannot start its member. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -32,72 +71,41 @@ export const recoverPlan = defineAction({
       .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if that is known'),
     snapshotPath: z.string().default('').describe('Path of that snapshot'),
     survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
+    choice: recoveryChoice
+      .optional()
+      .describe(
+        'The output of recover.choose, in place of the other inputs. Hosts that its survey did not reach are not asked again',
+      ),
   }),
-  output: z.strictObject({
-    seats: z
-      .array(
-        z.strictObject({
-          member: z.string().describe('The member'),
-          former: z
-            .string()
-            .describe('Its name in the inventory. A static pod on another host is named after that host'),
-          host: z.string().describe('The host to run it on'),
-          from: z.string().describe('Its host in the inventory'),
-          model: z
-            .string()
-            .describe('The host whose configuration to copy: its own, or another one that answers'),
-          moved: z.boolean().describe('True if its host is not the one in the inventory'),
-        }),
-      )
-      .describe('The members that get a host'),
-    hosts: z.array(z.string()).describe('The hosts of these members'),
-    newPrograms: z
-      .array(z.string())
-      .describe('Spares among them that must first get the version of their model'),
-    snapshotUnknown: z.array(z.string()).describe('What nobody can know about the snapshot, as sentences'),
-    snapshotPlain: z
-      .boolean()
-      .describe('The snapshot can be verified where it lies: it is not packed, and has its hash'),
-    left: z.array(z.string()).describe('Members that get no host, to be added again later'),
-    placement: z.string().describe('Where each member will run, and which get no host, as a clause'),
-    outlook: z
-      .string()
-      .describe('Where each member will run, and then as sentences how many may fail and which get no host'),
-    initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
-    token: z.string().describe('The initial cluster token, unique to this run'),
-    at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
-  }),
+  output: placement,
   example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
   // Tests of runbooks may leave these outputs out.
   complete: (given) => {
-    const seats = listOf(given['seats']).map(fieldsOf)
+    const seats = listOf(given['seats']).map((seat) => ({
+      former: textOf(fieldsOf(seat)['member']),
+      ...fieldsOf(seat),
+    }))
     const left = listOf(given['left']).map(textOf)
-    const placed = seats.map((seat) => ({ member: textOf(seat['member']), host: textOf(seat['host']) }))
+    const blank = { newPrograms: [], snapshotUnknown: [], snapshotPlain: true, hosts: [] }
     return {
-      newPrograms: [],
-      snapshotUnknown: [],
-      snapshotPlain: true,
-      left,
-      ...placementSentences(placed, left),
+      ...blank,
+      ...summaryOf(
+        seats.map((seat) => ({ member: '', host: '', moved: false, ...seat })),
+        left,
+      ),
       ...given,
-      seats: seats.map((seat) => ({ former: seat['member'] ?? '', ...seat })),
+      seats,
     }
   },
   timeoutMs: 10 * 60_000,
-  run: async ({ cluster: name, acknowledgeUnreachable: acknowledged, ...source }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const silent = await Promise.all(
-      hostsOf(cluster).map(async (host) => {
-        try {
-          await context.host(host).exec({ reads: true, argv: ['true'], privileged: true })
-          return []
-        } catch (error) {
-          if (!(error instanceof ActionError) && !(error instanceof UnknownOutcomeError)) throw error
-          return [host]
-        }
-      }),
-    )
-    const unreachable = silent.flat()
+  run: async ({ cluster: name, choice, ...given }, context) => {
+    const listed = clusterNamed(context.inventory, name)
+    // A start gives no member a new place.
+    const cluster =
+      choice?.way === 'start' || choice?.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
+    const { acknowledgeUnreachable: acknowledged, ...source } = choice ? inputsIn(choice) : given
+    const silent = choice?.survey.unreachable ?? (await findUnreachable(context, cluster))
+    const unreachable = hostsOf(cluster).filter((host) => silent.includes(host))
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(
@@ -109,12 +117,7 @@ export const recoverPlan = defineAction({
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
-    const answering = hostsOf(cluster).filter((host) => !unreachable.includes(host))
-    const { answer, newPrograms, snapshot } = await canRestore(context, cluster, {
-      seats,
-      answering,
-      ...source,
-    })
+    const { answer, newPrograms, snapshot } = await canRestore(context, cluster, { seats, ...source })
     if (answer.is !== 'yes')
       throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`, {
         code: 'restore-impossible',
@@ -127,8 +130,7 @@ export const recoverPlan = defineAction({
     )
     return {
       seats,
-      left,
-      ...placementSentences(seats, left),
+      ...summaryOf(seats, left),
       newPrograms,
       snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
       snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
@@ -144,6 +146,29 @@ export const recoverPlan = defineAction({
     }
   },
 })
+
+const summaryOf = (seats: readonly Omit<MemberPlacement, 'from' | 'model'>[], left: string[]) => ({
+  left,
+  ...placementSentences(seats, left),
+  moves: [
+    ...seats.filter(({ moved }) => moved).map(({ former, member, host }) => ({ former, member, host })),
+    ...left.map((member) => ({ former: member, member, host: '' })),
+  ],
+})
+
+const inputsIn = ({ way, host, path, ...choice }: RecoveryChoice) => ({
+  acknowledgeUnreachable: choice.acknowledgeUnreachable,
+  snapshotHost: host,
+  snapshotPath: way === 'snapshot' ? path : '',
+  survivor: way === 'survivor' ? host : '',
+})
+
+async function findUnreachable(context: ActionContext, cluster: Cluster): Promise<readonly string[]> {
+  const hosts = hostsOf(cluster)
+  const probe = { reads: true, argv: ['true'], privileged: true } as const
+  const answers = await Promise.all(hosts.map((host) => attempt(() => context.host(host).exec(probe))))
+  return hosts.filter((_, at) => !('value' in (answers[at] ?? {})))
+}
 
 interface MemberPlacement {
   readonly member: string

@@ -36,7 +36,7 @@ export const programsInstalled: Precondition<OnHost> = {
   name: 'restore-programs-installed',
   requires: 'etcd and etcdctl run on the host, and since 3.6 also etcdutl.',
   inputs,
-  establishedBy: ['etcd.binary.switch'],
+  establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
   check: async ({ cluster, host }, context) => {
     const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
     const { etcd, etcdctl, etcdutl } = await readHostFacts(context.host(host), layout)

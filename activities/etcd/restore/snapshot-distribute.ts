@@ -25,7 +25,7 @@ import { noteSent, readSent, receivedIn } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
 
-export const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
+const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
   name: 'snapshot-decryptable',
   requires: 'For an encrypted backup, the inventory names a file with an age identity.',
   inputs: ['cluster', 'path'],
@@ -63,7 +63,7 @@ const roomForSnapshot: Precondition<{
   },
 }
 
-const distributed = z.strictObject({
+export const distributed = z.strictObject({
   paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
   sha256: z.string().describe('SHA-256 of the file on every host'),
   backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),

@@ -11,6 +11,22 @@ import { readHostFacts } from '../host/facts.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
+export const verified = z.strictObject({
+  ok: z.boolean().describe('The snapshot can be restored on this host: `whole`, `fits` and `own` are true'),
+  why: z.string().describe('Why it cannot, as a sentence; "" if it can'),
+  whole: z.boolean().describe('Its own SHA-256 is right, and etcdutl can read it'),
+  fits: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
+  own: z.boolean().describe('It names a member that this cluster has in the inventory'),
+  members: z.array(z.string()).describe('Names of the members in the snapshot'),
+  revision: z.int().describe('Revision of the snapshot'),
+  totalKey: z.int().describe('Count from etcdutl: keys since 3.6, entries of all buckets before'),
+  hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+  storageVersion: z.string().describe('Storage version of the data; "" before etcd 3.6'),
+  etcdVersion: z.string().describe("Version of the host's etcd"),
+  sizeBytes: z.int().describe('Size of the file'),
+  sha256: z.string().describe('SHA-256 of the whole file'),
+})
+
 export const snapshotVerify = defineAction({
   name: 'snapshot.verify',
   title: 'verify the snapshot',
@@ -28,25 +44,12 @@ export const snapshotVerify = defineAction({
       .describe(
         'SHA-256 of the file, if snapshot.distribute has just checked it. Else the file is read once more',
       ),
+    others: z.array(z.string()).default([]).describe('More hosts whose etcd must be new enough for the data'),
   }),
-  output: z.strictObject({
-    ok: z.boolean().describe('The snapshot can be restored on this host: `whole`, `fits` and `own` are true'),
-    why: z.string().describe('Why it cannot, as a sentence; "" if it can'),
-    whole: z.boolean().describe('Its own SHA-256 is right, and etcdutl can read it'),
-    fits: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
-    own: z.boolean().describe('It names a member that this cluster has in the inventory'),
-    members: z.array(z.string()).describe('Names of the members in the snapshot'),
-    revision: z.int().describe('Revision of the snapshot'),
-    totalKey: z.int().describe('Count from etcdutl: keys since 3.6, entries of all buckets before'),
-    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
-    storageVersion: z.string().describe('Storage version of the data; "" before etcd 3.6'),
-    etcdVersion: z.string().describe("Version of the host's etcd"),
-    sizeBytes: z.int().describe('Size of the file'),
-    sha256: z.string().describe('SHA-256 of the whole file'),
-  }),
+  output: verified,
   example: { cluster: 'demo', host: 'host-1', path: '/var/lib/quorate/backups/demo.db' },
   timeoutMs: 30 * 60_000,
-  run: async ({ cluster: name, host: hostName, path, sha256 }, context) => {
+  run: async ({ cluster: name, host: hostName, path, sha256, others }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, hostName)
     const host = context.host(hostName)
@@ -62,13 +65,47 @@ export const snapshotVerify = defineAction({
     const storageVersion = facts.storageVersion || lineOf(lines, 'data')
     const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
     const where = `${path} on ${hostName}`
-    const tooOld = whyTooOld(where, etcdVersion, storageVersion)
+    const elsewhere = await Promise.all(
+      others.map((other) => checkVersion({ cluster: name, host: other, storageVersion }, context)),
+    )
+    const tooOld =
+      whyTooOld(where, etcdVersion, storageVersion) || (elsewhere.find(({ ok }) => !ok)?.why ?? '')
     const foreign = whyForeign(where, cluster, members)
     const [fits, own] = [tooOld === '', foreign === '']
     const why = tooOld || foreign
     return { ...facts, ok: fits && own, why, whole: true, fits, own, members, storageVersion, etcdVersion }
   },
 })
+
+export const snapshotFits = defineAction({
+  name: 'snapshot.fits',
+  title: 'check that etcd can run the snapshot',
+  doc: "Checks that a host's etcd is new enough for a snapshot that snapshot.verify has read on another host.",
+  effect: 'read',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster to restore'),
+    host: z.string().describe('The host to restore a member on'),
+    storageVersion: z.string().describe('Storage version of the data, from snapshot.verify'),
+  }),
+  output: z.strictObject({
+    ok: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
+    why: z.string().describe('Why it cannot run the snapshot, as a sentence; "" if it can'),
+    etcdVersion: z.string().describe("Version of the host's etcd"),
+  }),
+  example: { cluster: 'demo', host: 'host-2', storageVersion: '3.6.0' },
+  run: checkVersion,
+})
+
+async function checkVersion(
+  { cluster, host, storageVersion }: Readonly<Record<'cluster' | 'host' | 'storageVersion', string>>,
+  context: ActionContext,
+) {
+  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
+  const { etcd: etcdVersion = '' } = await readHostFacts(context.host(host), layout)
+  const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
+  return { ok: why === '', why, etcdVersion }
+}
 
 /** The output of the last successful verification on each host. */
 const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()

@@ -42,6 +42,14 @@ const limitMs = 60 * 60_000
 
 type Input = z.output<typeof input>
 
+export const triedSurvivor = z.strictObject({
+  ...facts,
+  path: z.string().describe("Path of the verified snapshot of the member's data"),
+  hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+  sizeBytes: z.int().describe('Size of the snapshot'),
+  sha256: z.string().describe('SHA-256 of the whole snapshot'),
+})
+
 export const survivorTry = defineAction({
   name: 'survivor.try',
   title: "try a survivor's data",
@@ -49,13 +57,7 @@ export const survivorTry = defineAction({
   effect: 'change',
   input,
   ...shared,
-  output: z.strictObject({
-    ...facts,
-    path: z.string().describe("Path of the verified snapshot of the member's data"),
-    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
-    sizeBytes: z.int().describe('Size of the snapshot'),
-    sha256: z.string().describe('SHA-256 of the whole snapshot'),
-  }),
+  output: triedSurvivor,
   timeoutMs: limitMs,
   preconditions: [
     loginReadable,

@@ -85,7 +85,7 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     await deleteNamespace()
     await ask('POST', '/api/v1/namespaces', { metadata: { name: 'later' } })
     const restoring = await run('etcd-restore-to-time', { time, stable: '1s' })
-    expect(await approve(restoring)).toContain('The control plane of Kubernetes stops')
+    expect(await approve(restoring)).toContain('control plane stops on')
     await restoring.result()
     expect(await eventually(uids)).toEqual(before)
     expect(await ask('GET', '/api/v1/namespaces/later')).toMatchObject({ code: 404 })

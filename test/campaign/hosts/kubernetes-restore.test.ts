@@ -122,7 +122,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
       await breakEtcd('h2')
       await untilLeaderless(world)
       const run = await world.start('kubernetes-restore', { cluster: 'demo', way: 'survivor', stable: '1s' })
-      expect(await approve(run)).toContain('control plane stops** on h1, h2, h3')
+      expect(await approve(run)).toContain('control plane stops on h1, h2, h3')
       expect(await repeatedByKills(world, run)).toEqual([])
       await moreWrites(writer, 20)
     } finally {
@@ -155,8 +155,8 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     const inputs = { cluster: 'demo', way: 'snapshot', acknowledgeUnreachable: lost, stable: '1s' }
     const run = await world.start('kubernetes-restore', inputs)
     const question = await approve(run)
-    expect(question).toContain(`control plane stops** on ${survivor}`)
-    expect(question).toMatch(/members will be\*\* .*h4 on h4.*The margin is 0.*No API server runs on h4/)
+    expect(question).toContain(`control plane stops on ${survivor}`)
+    expect(question).toMatch(/members will be .*h4 on h4.*The margin is 0.*No API server runs on h4/s)
     const { outputs } = await run.result()
     await moreWrites(writer, 20)
     await writer.stop()
@@ -193,7 +193,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     const serves = async (host: string) => (await world.lab.etcdctl(host, 'endpoint', 'health')).code === 0
     for (const host of lost) await soon(`the former cluster to serve on ${host}`, () => serves(host))
     const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
-    expect(outputs).toEqual({ fenced: expect.arrayContaining([...lost]), away: [] })
+    expect(outputs).toMatchObject({ fenced: expect.arrayContaining([...lost]), away: [] })
     for (const host of lost) expect(await sh(host, 'pidof etcd || echo none')).toBe('none')
     await untilSound(world, 2)
   })

@@ -1,0 +1,107 @@
+import { expect, test } from '@jest/globals'
+import type { Values } from '../../../dsl/util/json.ts'
+import { revivedLeases } from '../../../views/recovery.ts'
+import { fieldsOf } from '../../common/given.ts'
+import { recoverChoose } from './choose.ts'
+import { recoverQuestion } from './question.ts'
+
+const survey = {
+  lost: true,
+  verdict: 'yes',
+  summary: 'No member has a leader.\nh1 (etcd-1): etcd stopped.',
+  clusterId: 'c1',
+  knownRevision: 120,
+  knownIndex: 150,
+  startable: ['h1'],
+  hosts: [{ host: 'h1', member: 'etcd-1', reachable: true, data: 'there', readable: true, clusterId: 'c1' }],
+  survivor: { possible: true, host: 'h1', revision: 118 },
+  snapshot: { possible: true, host: 'h9', path: '/b1', revision: 100, at: 'noon' },
+}
+const manifest = { sha256: 'aa', clusterId: 'c1', revision: 100, keys: 40, takenAt: 'noon' }
+const sent = { sha256: 'aa', hashed: true, backups: [manifest] }
+const snapshot = { ok: true, revision: 100, totalKey: 41, storageVersion: '3.6.0' }
+const point = { host: 'h9', path: '/b1', revision: 110 }
+const withChanges = { ...sent, backups: [{ ...manifest, revision: 110 }] }
+
+function question(asked: Values, prepared: Values = {}): Values {
+  const request = {
+    cluster: 'demo',
+    way: 'snapshot',
+    ...asked,
+    survey: { ...survey, ...fieldsOf(asked['survey']) },
+  }
+  const choice = recoverChoose.complete?.({}, request) ?? null
+  const plan = { hosts: ['h1'], outlook: 'etcd-1 on h1.' }
+  return fieldsOf(recoverQuestion.complete?.({}, { cluster: 'demo', choice, plan, ...prepared }))
+}
+
+test.each<[string, Values, Values, Values]>([
+  ['a snapshot', {}, {}, { loss: { source: 'h9:/b1', revision: 100, knownRevision: 120 } }],
+  ['a survivor', { way: 'survivor' }, {}, { loss: { source: 'h1', revision: 118, knownRevision: 120 } }],
+  [
+    'a prepared snapshot',
+    {},
+    { sent, snapshot },
+    { lostRevisions: 20, keys: [40], asChosen: true, raised: 1e9 + 100 },
+  ],
+  [
+    'an unknown last write',
+    { survey: { whyRevisionUnknown: 'Why.' } },
+    { sent, snapshot },
+    { lostRevisions: -1, loss: { knownRevision: -1 } },
+  ],
+  ['another cluster ID', { survey: { clusterId: 'c2' } }, { sent, snapshot }, { lostRevisions: -1 }],
+  ['no manifest', {}, { sent: { ...sent, backups: [] }, snapshot }, { keys: [41, 40] }],
+  ['no hash', {}, { sent: { ...sent, hashed: false }, snapshot }, { asChosen: false }],
+  ['a small bump', { bump: 10 }, { sent, snapshot }, { bumpBy: 100 }],
+  [
+    'changes',
+    { survey: { point } },
+    { sent: withChanges, snapshot, point },
+    { revision: 100, loss: { revision: 110 }, lostRevisions: 10, asChosen: true },
+  ],
+  [
+    'damaged changes',
+    { survey: { point } },
+    { sent, snapshot, point: { ...point, revision: 100 } },
+    { asChosen: false },
+  ],
+  [
+    'an earlier state',
+    { point, survey: { lost: false } },
+    { sent: withChanges, snapshot },
+    { loss: { source: 'h9:/b1', revision: 110, knownRevision: -1 }, evidence: '' },
+  ],
+])('the figures of %s', (_what, asked, prepared, figures) => {
+  expect(question(asked, prepared)).toMatchObject(figures)
+})
+
+test('the question says what is wrong, what will be done, what is lost, and then the evidence', () => {
+  const asked = { acknowledgeUnreachable: ['h2'], survey: { unreachable: ['h2'] } }
+  expect(question(asked, { sent, snapshot })).toMatchObject({
+    problem: 'demo has lost its quorum. No member has a leader.',
+    action: [
+      'Restore all members from h9:/b1, revision 100, taken at noon.',
+      'The old members are fenced, and the cluster gets a new ID. The members will be etcd-1 on h1.',
+      'Hosts that you confirm are off: h2.',
+    ].join('\n'),
+    consequences: expect.stringMatching(
+      /^After revision 100: 20 revisions, up to 120\.\n.*h2 come back.*cannot be undone/s,
+    ),
+    evidence: 'h1 (etcd-1): etcd stopped.',
+  })
+})
+
+test.each([
+  ['snapshot', true],
+  ['survivor', true],
+  ['start', false],
+])('with the way %s, revoked leases come back: %s', (way, isNamed) => {
+  expect(JSON.stringify(question({ way })).includes(revivedLeases)).toBe(isNamed)
+})
+
+test('a snapshot of other members is refused unless a person accepts their names', () => {
+  const foreign = { sent, snapshot: { ...snapshot, ok: false, whole: true, fits: true } }
+  expect(() => question({}, foreign)).toThrow('cannot be used')
+  expect(question({ otherNames: true }, foreign)).toMatchObject({ lostRevisions: 20 })
+})

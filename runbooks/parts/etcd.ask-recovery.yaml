@@ -1,0 +1,32 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.ask-recovery
+description: Asks the one question of a recovery. An abort or a cancel removes the copies of the snapshot.
+inputs:
+  cluster: { type: cluster }
+  choice: { type: output, of: recover.choose }
+  question: { type: output, of: recover.question }
+  approved: { type: boolean, default: false }
+steps:
+  - id: consent
+    name: '${{ inputs.choice.planned ? "undo all later writes" : "recover (way: " + inputs.choice.way + ")" }}'
+    approve:
+      inAdvance: inputs.approved
+      covers:
+        harm: '${{ inputs.choice.way == "start" ? "change" : "data-loss" }}'
+        source: ${{ inputs.question.loss.source }}
+        revision: ${{ inputs.question.loss.revision }}
+        knownRevision: ${{ inputs.question.loss.knownRevision }}
+      message: |
+        ${{ inputs.question.problem }}
+
+        **Way: ${{ inputs.choice.way }}.** ${{ inputs.question.action }}
+
+        **Data loss:** ${{ inputs.question.consequences }}
+
+        ${{ inputs.question.evidence }}
+    always:
+      - if: outcome in ["aborted", "cancelled"] && inputs.question.paths.size() > 0
+        uses: snapshot.discard
+        with:
+          hosts: ${{ inputs.question.paths.keys() }}

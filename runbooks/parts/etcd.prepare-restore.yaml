@@ -1,0 +1,132 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.prepare-restore
+description: Restores the chosen data beside that of the members, asks, and checks that the approval is still valid.
+inputs:
+  cluster: { type: cluster }
+  choice: { type: output, of: recover.choose }
+  plan: { type: output, of: recover.plan }
+  approved: { type: boolean, description: It then asks only if the prepared data is worse than the chosen }
+with:
+  choice: ${{ vars.choice }}
+  plan: ${{ inputs.plan }}
+  host: ${{ inputs.plan.hosts[0] }}
+  hosts: ${{ inputs.plan.hosts }}
+  point: ${{ vars.point }}
+steps:
+  - set:
+      choice: ${{ inputs.choice }}
+      point: ${{ inputs.choice.point }}
+      refusesLogin: false
+  - id: programs # Spares get the version of the members.
+    forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
+    as: seat
+    steps:
+      - uses: etcd.binary.match
+        with:
+          host: ${{ seat.host }}
+          from: ${{ seat.model }}
+        undo: etcd.binary.restore
+  - if: inputs.choice.way == "survivor"
+    steps:
+      - id: survivor
+        call: etcd.try-survivor
+        onFailure: pause
+      - set:
+          choice: ${{ steps.survivor }}
+  - set:
+      host: ${{ vars.choice.host }}
+      path: ${{ vars.choice.path }}
+  - if: vars.point.path != "" && !inputs.choice.planned # The survey has read only the names of the changes.
+    steps:
+      - id: point
+        uses: backup.point
+        with:
+          clusterId: ${{ vars.point.clusterId }}
+      - set:
+          point: ${{ steps.point }}
+          host: ${{ steps.point.host }}
+          path: ${{ steps.point.path }}
+  - id: changes
+    name: add the changes of the continuous backup
+    if: vars.point.changesPath != ""
+    with:
+      path: ${{ steps.fetched.paths[inputs.plan.hosts[0]] }}
+    steps:
+      - id: fetched
+        uses: snapshot.distribute
+        with:
+          host: ${{ vars.host }}
+          path: ${{ vars.path }}
+          to: ${{ inputs.plan.hosts.take(1) }}
+        undo: snapshot.discard
+      - id: checked
+        uses: snapshot.verify
+        with:
+          sha256: ${{ steps.fetched.sha256 }}
+      - assert:
+          - that: steps.checked.ok
+            else: 'This snapshot cannot be used: ${{ steps.checked.why }}'
+      - id: applied
+        uses: changes.apply
+      - set:
+          host: ${{ inputs.plan.hosts[0] }}
+          path: ${{ steps.applied.path }}
+          refusesLogin: ${{ steps.applied.refusesLogin }}
+  - id: sent # The copies go to work directories, so the cluster's own data stays unchanged.
+    uses: snapshot.distribute
+    with:
+      host: ${{ vars.host }}
+      path: ${{ vars.path }}
+      to: ${{ inputs.plan.hosts }}
+      addHash: true # The question says so.
+    undo: snapshot.discard
+  - id: snapshot
+    uses: snapshot.verify
+    with:
+      path: ${{ steps.sent.paths[inputs.plan.hosts[0]] }}
+      sha256: ${{ steps.sent.sha256 }}
+      others: ${{ inputs.plan.hosts }}
+  - id: question
+    uses: recover.question
+    with:
+      sent: ${{ steps.sent }}
+      snapshot: ${{ steps.snapshot }}
+      point: ${{ vars.point }}
+      refusesLogin: ${{ vars.refusesLogin }}
+  - id: stage
+    forEach: inputs.plan.seats
+    as: seat
+    maxParallel: 10
+    steps:
+      - uses: etcd.restore.stage
+        with:
+          member: ${{ seat.member }}
+          host: ${{ seat.host }}
+          path: ${{ steps.sent.paths[seat.host] }}
+          initialCluster: ${{ inputs.plan.initialCluster }}
+          revision: ${{ steps.question.revision }}
+          bumpBy: ${{ steps.question.bumpBy }}
+        undo: snapshot.discard
+  - call: etcd.ask-recovery
+    with:
+      choice: ${{ inputs.choice }}
+      question: ${{ steps.question }}
+      approved: ${{ inputs.approved && (inputs.choice.way == "survivor" || steps.question.asChosen) }}
+  - id: meanwhile
+    uses: recover.recheck
+    with:
+      hosts: '${{ inputs.choice.survey.lost ? inputs.choice.oldHosts : [] }}'
+      clusterId: ${{ vars.choice.survey.clusterId }}
+      knownIndex: ${{ vars.choice.survey.knownIndex }}
+  - name: the approval is still valid
+    onFailure: rollback
+    assert:
+      - that: steps.meanwhile.problems.size() == 0
+        else: >-
+          ${{ inputs.cluster }} has had a quorum since the question was asked, so more may be lost than it said:
+          ${{ steps.meanwhile.problems.join(' ') }} Run etcd-inspect.
+outputs:
+  choice: ${{ vars.choice }}
+  restore: ${{ steps.question }}
+  withData: ${{ steps.meanwhile.withData }} # A reboot may have started an empty member.

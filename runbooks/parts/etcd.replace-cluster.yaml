@@ -1,0 +1,129 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.replace-cluster
+description: Fences the old members, puts the prepared data in place, starts it as a new cluster, and verifies that.
+inputs:
+  cluster: { type: cluster }
+  choice: { type: output, of: recover.choose }
+  plan: { type: output, of: recover.plan }
+  restore: { type: output, of: recover.question }
+  withData: { type: list, description: From recover.recheck }
+  stable: { type: duration }
+with:
+  choice: ${{ inputs.choice }}
+  plan: ${{ inputs.plan }}
+  member: ${{ seat.member }}
+  host: ${{ seat.host }}
+  hosts: ${{ inputs.plan.hosts }}
+  initialCluster: ${{ inputs.plan.initialCluster }}
+steps:
+  - if: inputs.choice.way != "survivor" # etcd.try-survivor has done it.
+    call: etcd.fence
+  - id: aside
+    forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
+    as: seat
+    maxParallel: 10
+    steps:
+      - id: data
+        if: seat.data == "there" || seat.host in inputs.withData
+        uses: dir.setAside
+        undo: dir.restore
+  - id: restore
+    forEach: inputs.plan.seats
+    as: seat
+    maxParallel: 10
+    steps:
+      - id: configuration
+        uses: etcd.config.write
+        with:
+          from: ${{ seat.model }}
+          initialCluster: ${{ inputs.plan.initialCluster }}
+          token: ${{ inputs.plan.token }}
+          state: existing
+          settings: { force-new-cluster: '' }
+        undo: etcd.config.restore
+      - id: restored
+        name: '${{ seat.host }}: put the restored data of ${{ seat.member }} in place'
+        uses: etcd.restore
+        with:
+          path: ${{ inputs.restore.paths[seat.host] }}
+          revision: ${{ inputs.restore.revision }}
+          bumpBy: ${{ inputs.restore.bumpBy }}
+          loss: ${{ inputs.restore.loss }}
+          owner: ${{ inputs.choice.survey.owner }}
+          acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}
+        undo: dir.deactivate
+      - id: allow
+        uses: service.enable
+        undo: service.disable
+  - id: start # The members start together, because none of them serves before a quorum runs.
+    uses: service.startTogether
+    skippable: true
+    undo:
+      - forEach: inputs.plan.seats
+        as: seat
+        steps:
+          - uses: service.stop
+  - id: up
+    name: the restored members are healthy as a new cluster
+    gate: etcd.inspect
+    with:
+      at: ${{ inputs.plan.at }}
+      tolerate: [NOSPACE]
+    until: >-
+      !(gate.clusterId in ["", inputs.choice.survey.clusterId]) && gate.leader != "" &&
+      inputs.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
+      gate.voters == inputs.plan.seats.size() && gate.learners == 0 && gate.raised.all(a, a.kind == "NOSPACE") &&
+      gate.agree && gate.comparable && gate.revision >= inputs.restore.revision
+    stable: ${{ inputs.stable }}
+    every: 500ms
+    timeout: 10m
+    else: The restored members did not become healthy. The old data is kept on every host, and a rollback puts it back.
+    noReturn: ${{ inputs.cluster }} now serves as a new cluster, and going back would lose its new writes.
+  - id: record
+    forEach: inputs.plan.moves
+    as: seat
+    steps:
+      - uses: inventory.remove
+        with:
+          member: ${{ seat.former }}
+          keepHost: false
+          formerId: ${{ inputs.choice.survey.clusterId }}
+      - if: seat.host != ""
+        uses: inventory.add
+  - id: counted # At the first revision, because clients may already write. An older etcdutl cannot raise it.
+    uses: etcd.keys.count
+    with:
+      revision: '${{ steps.up.revision >= inputs.restore.raised ? inputs.restore.raised : inputs.restore.revision }}'
+  - name: the restored keys match the snapshot
+    assert:
+      - that: inputs.restore.keys.size() == 0 || steps.counted.keys in inputs.restore.keys
+        else: The snapshot has ${{ inputs.restore.keys[0] }} keys, but the cluster has ${{ steps.counted.keys }}.
+  - set: { alarm: '' }
+  - id: space # A snapshot brings its alarms with it. The cluster takes no writes until then, so the pauses cost little.
+    name: free space, because the snapshot was taken under the alarm NOSPACE
+    if: steps.up.alarms.size() > 0
+    steps:
+      - forEach: inputs.plan.seats
+        as: seat
+        steps:
+          - uses: etcd.defragment
+            with: { outage: true }
+      - uses: etcd.alarm.disarm
+    rescue:
+      - set:
+          alarm: ${{ inputs.cluster }} is restored, but takes no writes under the alarm NOSPACE. ${{ failure.message }}
+      - notify:
+          message: ${{ vars.alarm }}
+  - id: probe
+    if: vars.alarm == ""
+    uses: etcd.probe.write
+  - uses: snapshot.discard
+  - parallel: # Neither waits for a dead host of the other.
+      - id: saved
+        call: etcd.try-backup
+      - id: told
+        call: etcd-after-change
+outputs:
+  alarm: ${{ vars.alarm }}
+  backup: ${{ steps.saved }}
