@@ -17,7 +17,7 @@ import { loadLocalRunbook } from './files/runbook-files.ts'
 /** The manual can be used as it stands: every command, file, link, inventory and policy in it is valid. */
 
 const root = resolve(__dirname, '..')
-const generated = new Set(['actions.md', 'audit-events.md', 'errors.md', 'functions.md'])
+const generated = new Set(['actions.md', 'audit-events.md', 'errors.md', 'findings.md', 'functions.md'])
 const pages = [
   'README.md',
   'CONTRIBUTING.md',

@@ -23,6 +23,7 @@ const {
   policyJsonSchema,
   runbookJsonSchema,
 } = await import('../dist/dsl/schemas/json-schema.js')
+const { findingsPage } = await import('../dist/activities/etcd/messages/page.js')
 const { testJsonSchema } = await import('../dist/runbook-tests/test-json-schema.js')
 
 const runbooks = await findRunbooks([ownRunbooks()], catalogue)
@@ -43,6 +44,7 @@ const pages = {
     about: 'What comes with Quorate, made from the files in `runbooks/` by `npm run docs`.',
   }),
   'errors.md': codesMarkdown(),
+  'findings.md': findingsPage(),
   'functions.md': functionsPage(),
   'audit-events.md': eventsPage(),
   'runbook.schema.json': JSON.stringify(

@@ -20,6 +20,8 @@ steps:
     uses: etcd.survey
     with:
       hash: ${{ inputs.hash }}
+      plan: true
+    onFailure: fail
 
 outputs:
   summary: ${{ steps.survey.summary }}
@@ -30,5 +32,6 @@ outputs:
   unknown: ${{ steps.survey.unknown }}
   warnings: ${{ steps.survey.warnings }}
   advice: ${{ steps.survey.advice }}
+  findings: ${{ steps.survey.findings }}
   runbooks: ${{ steps.survey.runbooks }}
   next: ${{ steps.survey.next }}

@@ -1,3 +1,5 @@
+import { isJsonMap } from '../../dsl/util/json.ts'
+import { withFindingCodes } from '../../views/diagnosis.ts'
 import { harmText } from '../../dsl/program/harm.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import type { Json } from '../../dsl/program/program.ts'
@@ -64,7 +66,7 @@ function requestSection({ answer }: Report): Section {
         ['Definition', hash && code(`sha256:${hash}`)],
         ['Plan', code(plan)],
         ['Inputs', pairs(inputs)],
-        ['Outputs', pairs(outputs)],
+        ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(outputs) : outputs)],
       ),
     ],
   }

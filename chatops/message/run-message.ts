@@ -15,6 +15,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, type Message, type Span, text, title } from './message.ts'
+import { withFindingCodes } from '../../views/diagnosis.ts'
 
 /** The status of a run. It has no running clock, so that it needs an edit only when something has changed. */
 export function runMessage(run: RunSnapshot): Message {
@@ -223,7 +224,7 @@ export function textLines(written: string): readonly Line[] {
 
 /** The outputs of a run. Empty ones are left out, and a list has a line for each element. */
 const outputLines = (outputs: Readonly<Record<string, Json>>): readonly Line[] =>
-  Object.entries(outputs).flatMap(([name, value]): readonly Line[] => {
+  Object.entries(withFindingCodes(outputs)).flatMap(([name, value]): readonly Line[] => {
     const label: Span = { kind: 'strong', text: name }
     if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return []
     if (Array.isArray(value) && value.every((one) => typeof one === 'string'))

@@ -2,11 +2,12 @@ import { bytesText } from '../../dsl/util/duration.ts'
 import { isRecord } from '../../dsl/util/json.ts'
 import { table } from './table.ts'
 import { hanging, plainLine } from './terminal.ts'
+import { withFindingCodes } from '../../views/diagnosis.ts'
 
 /** Returns the outputs of a run as lines. They are not cut, so that people can copy paths. */
 export function outputLines(outputs: Readonly<Record<string, unknown>>, columns: number): readonly string[] {
   const width = Math.max(0, ...Object.keys(outputs).map((name) => name.length))
-  return Object.entries(outputs).flatMap(([name, value]) => {
+  return Object.entries(withFindingCodes(outputs)).flatMap(([name, value]) => {
     const lines = isTexts(value)
       ? value.flatMap((item) => itemLines(item, columns - 4))
       : [...rowLines(value), ...fieldLines(value)]

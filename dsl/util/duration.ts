@@ -99,3 +99,7 @@ export function bytesText(bytes: number): string {
   const digits = unit === 0 || value >= 99.95 ? Math.round(value) : Math.round(value * 10) / 10
   return `${bytes < 0 ? '-' : ''}${digits} ${units[unit]}`
 }
+
+/** Formats a share, such as `12 %`. */
+export const percent = (part: number, whole: number): string =>
+  whole === 0 ? '0 %' : `${Math.round((100 * part) / whole)} %`

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import type { NextStep } from '../../activities/etcd/maintenance/survey-view.ts'
+import type { NextStep } from '../../activities/etcd/survey/survey.ts'
 import { followAdvice, followUntilHealthy } from '../support/follow-advice.ts'
 import { untilSound } from '../support/membership.ts'
 import { until } from '../support/until.ts'

@@ -27,7 +27,7 @@ test('etcd-inspect names the alarm and advises etcd-maintenance, which disarms i
 
   const seen = await (await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' })).result()
   expect(JSON.stringify(seen.outputs['advice'])).toMatch(
-    /former member is left: CORRUPT on the member with ID beef\. etcd-maintenance disarms it/,
+    /CORRUPT on the member with ID beef\. Run etcd-maintenance/,
   )
   const maintenance = { cluster: 'demo', keep: 1000, soak: '1s', backup: false }
   const writer = await writingThroughout(world, async () => {

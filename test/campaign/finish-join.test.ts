@@ -23,7 +23,7 @@ test('a learner that never started is removed', async () => {
   // etcd adds a member only after all members have been connected for five seconds.
   await until('etcd to add the learner', async () => (await etcdctl(world, host, add)).code === 0)
 
-  expect(await advice()).toMatch(/never started .* remove the member with etcd-finish-join/)
+  expect(await advice()).toMatch(/never started .*etcd-finish-join/)
   const { outputs } = await (await run('etcd-finish-join')).result()
   expect(outputs).toMatchObject({ removed: [expect.any(String)], promoted: [], voters: 3, problems: [] })
   expect(await advice()).not.toMatch(/etcd-finish-join/)

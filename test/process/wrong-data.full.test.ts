@@ -60,9 +60,7 @@ test('etcd-inspect names the member and advises to replace it', async () => {
   const { outputs } = await (await begin('etcd-inspect')).result()
   expect(outputs).toMatchObject({
     runbooks: ['etcd-replace-member'],
-    advice: [
-      expect.stringMatching(new RegExp(`^${wrong} holds other data than most members.*replace the member`)),
-    ],
+    findings: [{ code: 'member-corrupt', member: wrong, remedy: { plan: 'accepted' } }],
   })
 })
 

@@ -8,14 +8,14 @@ import { executeAction } from '../../activities/engine/execute/execute.ts'
 import { findUnmetPreconditions } from '../../activities/engine/execute/preflight.ts'
 import { type HostOwners, whyOutsideLock } from '../../dsl/inventory/lock-rules.ts'
 import type { PlanPorts } from '../../workflows/contract/plan.ts'
-import type { UnmetPrecondition } from '../../workflows/contract/ports.ts'
+import type { RunIdentity, UnmetPrecondition } from '../../workflows/contract/ports.ts'
 import type { PreflightRequest, UpcomingChange } from '../../workflows/contract/preflight.ts'
 import { StepFailure } from '../../workflows/interpreter/failure.ts'
 import { findUpcomingChanges } from '../../workflows/plan/upcoming-changes.ts'
 import { whyNoHost } from './check-names.ts'
 import { namedInputsOf, textsIn } from './named-inputs.ts'
 
-interface Options {
+export interface PreflightOptions {
   readonly catalogue: ReadonlyMap<string, Action>
   readonly environment: Environment
 }
@@ -23,13 +23,30 @@ interface Options {
 /** Finds the changes that a run will make, and returns those whose preconditions are not met. Changes nothing. */
 export async function preflight(
   request: PreflightRequest,
-  { catalogue, environment }: Options,
+  { catalogue, environment }: PreflightOptions,
   signal: AbortSignal,
 ): Promise<readonly UnmetPrecondition[]> {
   const { run, optionalToo = false } = request
+  const read = unrecordedReads(run, { catalogue, environment }, signal)
+  // A long loop must not hold up the heartbeats and the other activities of this thread.
+  let steps = 0
+  const changes = await findUpcomingChanges(request, read, () =>
+    ++steps % 200 === 0 ? setImmediate() : undefined,
+  )
+  const outside = outsideLock(changes, request, catalogue, await environment.inventory())
+  if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
+  const unmet = await findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
+  return withinPayload([...(optionalToo ? outside : []), ...unmet])
+}
+
+/** These reads are not steps of the run. They are not recorded, and share no remote job with a later step. */
+export function unrecordedReads(
+  run: RunIdentity,
+  { catalogue, environment }: PreflightOptions,
+  signal: AbortSignal,
+): PlanPorts['read'] {
   const id = randomUUID()
-  // These reads are not steps of the run. They are not recorded, and share no remote job with the later step.
-  const read: PlanPorts['read'] = async ({ action: name, step, ...call }) => {
+  return async ({ action: name, step, ...call }) => {
     const action = catalogue.get(name)
     if (action?.effect !== 'read')
       throw new StepFailure('failed', `This worker has no reading action ${name}.`)
@@ -41,15 +58,6 @@ export async function preflight(
       },
     )
   }
-  // A long loop must not hold up the heartbeats and the other activities of this thread.
-  let steps = 0
-  const changes = await findUpcomingChanges(request, read, () =>
-    ++steps % 200 === 0 ? setImmediate() : undefined,
-  )
-  const outside = outsideLock(changes, request, catalogue, await environment.inventory())
-  if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
-  const unmet = await findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo })
-  return withinPayload([...(optionalToo ? outside : []), ...unmet])
 }
 
 const mostUnmet = 1000
@@ -64,7 +72,7 @@ function withinPayload(unmet: readonly UnmetPrecondition[]): readonly UnmetPreco
 function outsideLock(
   changes: readonly UpcomingChange[],
   { lock }: PreflightRequest,
-  catalogue: Options['catalogue'],
+  catalogue: PreflightOptions['catalogue'],
   inventory: HostOwners,
 ): readonly UnmetPrecondition[] {
   if (lock === undefined) return []

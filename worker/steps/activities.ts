@@ -62,6 +62,7 @@ import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
 import { readHostLocks, readLockedHosts } from '../locks/host-locks.ts'
 import type { Marks } from '../locks/marks.ts'
 import { notifyChannels } from '../notifications/notify.ts'
+import { planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 
@@ -194,15 +195,14 @@ async function notify(
   return result
 }
 
-function activityFor(
-  action: Action,
-  { environment, client, marks, gate, hooks = [] }: ActivityOptions,
-): ActionActivity {
+function activityFor(action: Action, options: ActivityOptions): ActionActivity {
+  const { environment, client, marks, gate, hooks = [] } = options
   const perform = async (request: ActionRequest, admitted: Pick<Attempt, 'approvals'>): Promise<Json> => {
     const context = Context.current()
     const attempt: Attempt = {
       ...attemptOf(request, client, context, gate),
       ...admitted,
+      tryPlan: planningFor(request.run, options, context.cancellationSignal),
       whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
     }
     try {

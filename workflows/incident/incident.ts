@@ -2,19 +2,13 @@ import { ActivityFailure, CancelledFailure } from '@temporalio/common'
 import {
   CancellationScope,
   condition,
+  patched,
   scheduleActivity,
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow'
 import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
-import {
-  type Cure,
-  type Diagnosis,
-  diagnosisOf,
-  findingOf,
-  type IncidentOutcome,
-  isSameCure,
-} from '../../views/diagnosis.ts'
+import { type Cure, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -31,6 +25,7 @@ import { memoOf } from '../run/run-memo.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { IncidentBoard } from './board.ts'
 import { type CureEnd, planCure, type PlannedCure, runCure } from './cure.ts'
+import { type IncidentOutcome, isSameCure, respondTo } from './response.ts'
 import { tell } from './tell.ts'
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
 
@@ -56,8 +51,10 @@ const answerWithinMs = 24 * 60 * 60_000
 const patienceMs = 30_000
 const firstWordMs = 10_000
 const mostEvents = 4000
+/** Without an alert nothing tells when the cluster is well again, so the incident looks, less and less often. */
+const lookAgainMs = (looks: number): number => Math.min(15_000 * 2 ** looks, 30 * 60_000)
 
-/** Looks at a cluster, offers what would help, and looks again, until the alerts are answered. It holds no lock. */
+/** Looks at a cluster, offers what would help, and looks again, until the cluster is well. It holds no lock. */
 export class Incident {
   readonly #session: RunSession
   readonly #request: IncidentRequest
@@ -76,6 +73,9 @@ export class Incident {
   #note: readonly string[] = []
   #waitedForLock = false
   #hadFault = false
+  /** An incident that began before findings ends when its alerts do. */
+  #followsAlerts = true
+  #quietLooks = 0
 
   constructor(session: RunSession, request: IncidentRequest) {
     this.#session = session
@@ -84,13 +84,16 @@ export class Incident {
     this.firing = request.alerts
   }
 
-  /** The alerts have changed. A question is withdrawn at once if none is left. */
+  /** The alerts have changed, which is a reason to look again. */
   hear(alerts: readonly Alert[]): void {
     this.firing = alerts
-    if (alerts.length === 0 && !this.#session.decided) this.#withdraw('the alert is resolved')
+    this.#quietLooks = 0
+    if (this.#followsAlerts && alerts.length === 0 && !this.#session.decided)
+      this.#withdraw('the alert is resolved')
   }
 
   async answer(loaded: LoadedRun): Promise<IncidentEnd> {
+    this.#followsAlerts = !patched('incidents-follow-findings')
     while (workflowInfo().historyLength < mostEvents) {
       const alerts = this.firing
       const next = await this.#look(loaded, alerts)
@@ -99,7 +102,7 @@ export class Incident {
       if (next !== undefined && !this.#session.decided) {
         for (const alert of alerts) this.answered.set(alert.id, alert)
         if ('outcome' in next) return next
-        if (this.firing.length === 0 || !(await this.#offer(next, alerts))) continue
+        if ((this.#followsAlerts && this.firing.length === 0) || !(await this.#offer(next, alerts))) continue
       }
       const end = await this.#awaitAnswer(alerts)
       if (end) return end
@@ -114,7 +117,8 @@ export class Incident {
     if (seen === undefined) return undefined
     this.seen = seen
     this.#hadFault ||= !seen.healthy && seen.state !== ''
-    const finding = findingOf(seen, { target, alerts, done: this.#done, hadFault: this.#hadFault })
+    const [hadFault, followsAlerts] = [this.#hadFault, this.#followsAlerts]
+    const finding = respondTo(seen, { target, alerts, done: this.#done, hadFault, followsAlerts })
     if (finding.kind === 'over') return finding
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
@@ -122,20 +126,30 @@ export class Incident {
     })
     if (finding.kind === 'person') return byHand()
     const { state, planned: offered } = this.#asked ?? {}
-    if (offered && state === seen.state && isSameCure(offered.cure, finding.cure)) return this.#asked
-    const planned = await this.#unlessAnswered(this.#plan(finding.cure, finding.lines))
-    if (planned === undefined) return undefined
-    if (typeof planned === 'string') return byHand(planned)
-    const { lockedBy: holder, hash, fingerprint = null } = planned.plan
-    if (holder === undefined)
-      return {
-        key: canonicalText([finding.cure, hash, fingerprint]),
-        lines: finding.lines,
-        planned,
-        state: seen.state,
+    const { cures, lines } = finding
+    if (offered && state === seen.state && cures.some((cure) => isSameCure(offered.cure, cure)))
+      return this.#asked
+    const refusals: string[] = []
+    for (const cure of cures) {
+      const planned = await this.#unlessAnswered(this.#plan(cure, lines))
+      if (planned === undefined) return undefined
+      if (typeof planned === 'string') {
+        refusals.push(planned)
+        continue
       }
-    const why = `The run ${holder.run} of ${holder.by} holds the lock of ${lockLabel(holder)}, so ${finding.cure.runbook} cannot start. Let that run end, or abort it.`
-    return { ...byHand(why), holder }
+      const { lockedBy: holder, hash, fingerprint = null } = planned.plan
+      const key = canonicalText([cure, hash, fingerprint])
+      if (holder === undefined)
+        return {
+          key,
+          lines: [...lines.slice(0, 2), ...refusals, ...lines.slice(2)],
+          planned,
+          state: seen.state,
+        }
+      const why = `The run ${holder.run} of ${holder.by} holds the lock of ${lockLabel(holder)}, so ${cure.runbook} cannot start. Let that run end, or abort it.`
+      return { ...byHand(why), holder }
+    }
+    return byHand(...refusals)
   }
 
   async #unlessAnswered<Value>(work: Promise<Value>): Promise<Value | undefined> {
@@ -197,6 +211,8 @@ export class Incident {
         summary: `The state of ${cluster} is unknown.`,
         advice,
         databases: [],
+        revision: 0,
+        findings: [],
       }
     }
   }
@@ -219,7 +235,11 @@ export class Incident {
       return false
     }
     const lines = [...this.#note, ...(whyAsked ? [whyAsked] : []), ...offer.lines]
-    const findings: Findings = { cluster: this.#request.target.cluster, alerts: this.firing, lines }
+    const findings: Findings = {
+      cluster: this.#request.target.cluster,
+      alerts: this.firing.length > 0 ? this.firing : this.#request.alerts,
+      lines,
+    }
     this.board.ask(planned ? proposalOf(findings, planned.plan) : handOverOf(findings))
     this.#asked = { ...offer, sinceMs: Date.now() }
     this.#note = []
@@ -240,11 +260,13 @@ export class Incident {
     const session = this.#session
     const { sinceMs = Date.now(), holder, planned, lines = [] } = this.#asked ?? {}
     const leftMs = Math.max(1, sinceMs + answerWithinMs - Date.now())
-    const isNews = await this.#waitFor(holder, () => session.decided || this.firing !== alerts, leftMs)
+    const isQuiet = !this.#followsAlerts && alerts.length === 0
+    const waitMs = isQuiet ? Math.min(leftMs, lookAgainMs(this.#quietLooks++)) : leftMs
+    const isNews = await this.#waitFor(holder, () => session.decided || this.firing !== alerts, waitMs)
     const decision = session.takeDecision()
     this.#refuseIfCancelled()
     if (decision === undefined)
-      return isNews
+      return isNews || waitMs < leftMs
         ? undefined
         : { outcome: 'unanswered', lines: ['Nobody answered within a day.', ...lines] }
     const said = `${words[decision.kind]} by ${decision.by}${afterColon(decision.reason)}`

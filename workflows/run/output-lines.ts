@@ -3,6 +3,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
+import { withFindingCodes } from '../../views/diagnosis.ts'
 
 type Outputs = Readonly<Record<string, Json>>
 
@@ -10,7 +11,7 @@ const [mostOutputs, mostItems, longest] = [20, 12, 600]
 
 /** The outputs of a run as paragraphs of Markdown. Empty ones are left out. The result of the workflow has all. */
 export function outputLines(outputs: Outputs): readonly string[] {
-  const lines = Object.entries(outputs).flatMap(([name, value]) => {
+  const lines = Object.entries(withFindingCodes(outputs)).flatMap(([name, value]) => {
     const text = outputText(value)
     return text === '' ? [] : [`**${escaped(name)}**:${text}`]
   })

@@ -19,6 +19,11 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 // oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
 export interface SystemClients {}
 
+export type TryPlan = (
+  runbook: string,
+  inputs: Readonly<Record<string, string>>,
+) => Promise<string | undefined>
+
 /** The context that an action's code gets beside its input. */
 export interface ActionContext extends SystemClients {
   readonly run: RunIdentity
@@ -44,6 +49,8 @@ export interface ActionContext extends SystemClients {
   http(request: HttpRequest): Promise<HttpAnswer>
   /** Runs an activity of other workers, once for each key, and returns its result. */
   callExternalActivity(call: ExternalActivityCall): Promise<Json>
+  /** Plans a runbook. Returns why it would be refused, or `undefined`. Only a worker has the runbooks for that. */
+  readonly tryPlan?: TryPlan
   /** Runs a program on the worker's machine. */
   program(program: LocalCommand): Promise<ProgramResult>
   /** Writes files of the worker, such as the inventory. */

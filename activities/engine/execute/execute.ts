@@ -9,6 +9,7 @@ import type {
   ExternalActivityCall,
   PreparedAction,
   Progress,
+  TryPlan,
 } from '../action/action.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { asJson } from '../../common/as-json.ts'
@@ -47,6 +48,7 @@ export interface Attempt extends HeldLocks {
   heartbeat(progress: Json): void
   /** Returns the approvals of the run. Default: those in the request. */
   readonly approvals?: (needed: Harm) => Promise<RunApprovals | undefined>
+  readonly tryPlan?: TryPlan
   /** Runs an activity of other workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
@@ -241,6 +243,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
       if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
       throw new InputError('Activities of other workers need Temporal.')
     },
+    ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
     http: (asked) => environment.http(asked, signal),
     files: {
       async replace(...given) {

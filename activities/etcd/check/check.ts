@@ -40,12 +40,20 @@ export async function checkInventory(
     const left = await Promise.all(
       (cluster.leftOut ?? []).map((host) => checkLeftOut(hosts.host(host), cluster)),
     )
-    const unhealthy = seen.problems.map((problem) => difference(name, 'a healthy member', problem))
+    const unhealthy = seen.findings.map((finding) => ({
+      ...finding,
+      where: name,
+      expected: 'a healthy member',
+      seen: finding.message,
+      hint: '',
+    }))
     return [...own, ...ofHosts.flat(), ...left, ...unhealthy]
   } catch (error) {
     // The TLS files or the password cannot be used, so no member can be checked.
     if (!(error instanceof InputError)) throw error
-    return own.length > 0 ? own : [difference(name, 'access to the members', error.message)]
+    return own.length > 0
+      ? own
+      : [difference('inventory-unchecked', { cluster: name }, 'access to the members', error.message)]
   }
 }
 
@@ -59,20 +67,30 @@ async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Diffe
     await tlsSource(name, tls)()
   } catch (error) {
     if (!(error instanceof InputError)) throw error
-    return [difference(name, expected, error.message)]
+    return [difference('inventory-certificate', { cluster: name }, expected, error.message)]
   }
   const shown = [tls.cert, tls.ca].filter((path) => path !== undefined)
   const ends = await Promise.all(
     shown.map(async (path) => [path, expiryOf(await readFile(path, 'utf8'))] as const),
   )
-  return ends.flatMap(([path, end]) => soon(name, path, end))
+  return ends.flatMap(([path, end]) => soon({ cluster: name }, path, end))
 }
 
-function soon(where: string, path: string, endMs: number | undefined): readonly Difference[] {
+function soon(
+  where: Parameters<typeof difference>[1],
+  path: string,
+  endMs: number | undefined,
+): readonly Difference[] {
   if (endMs === undefined || endMs > Date.now() + soonMs) return []
   const day = new Date(endMs).toISOString().slice(0, 10)
   return [
-    difference(where, 'certificates valid for two more weeks', `${path} expires on ${day}`, 'Renew it.'),
+    difference(
+      'inventory-certificate',
+      where,
+      'certificates valid for two more weeks',
+      `${path} expires on ${day}`,
+      'Renew it.',
+    ),
   ]
 }
 
@@ -84,7 +102,7 @@ async function checkLeftOut(host: RemoteHost, cluster: Cluster): Promise<Differe
     'why' in facts
       ? [`it cannot be checked: ${facts.why}`, 'If it is gone for good, remove it from leftOut.']
       : [`it is back, and etcd there is ${facts.value.service}`, 'Fence it: quorate run etcd-fence-returned.']
-  return difference(host.name, expected, seen, hint)
+  return difference('inventory-host-left-out', { host: host.name }, expected, seen, hint)
 }
 
 async function checkHost(
@@ -145,7 +163,9 @@ async function asked<Value>(
   ask: () => Promise<Value>,
 ): Promise<ValueOrDifference<Value>> {
   const answer = await attempt(ask)
-  return 'value' in answer ? answer : { difference: difference(host.name, expected, answer.why, hint) }
+  return 'value' in answer
+    ? answer
+    : { difference: difference('inventory-unchecked', { host: host.name }, expected, answer.why, hint) }
 }
 
 async function realPath(host: RemoteHost, path: string): Promise<string> {
@@ -168,7 +188,14 @@ async function checkCertificates(
   )
   const ends = await readCertificateExpiries(host, layout, settings)
   return [
-    ...wrong.map((problem) => difference(host.name, 'certificates that members and clients accept', problem)),
-    ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon(host.name, path, endMs))),
+    ...wrong.map((problem) =>
+      difference(
+        'inventory-certificate',
+        { host: host.name },
+        'certificates that members and clients accept',
+        problem,
+      ),
+    ),
+    ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon({ host: host.name }, path, endMs))),
   ]
 }

@@ -7,10 +7,13 @@ import { type Mounts, pathSeen } from '../config/mounts.ts'
 import type { HostFacts } from '../host/facts.ts'
 import type { ServiceFacts } from '../managers/proof.ts'
 import { memberOn } from '../../common/look-up.ts'
+import { explain, found } from '../messages/explain.ts'
+import type { Finding } from '../messages/finding.ts'
+import type { ofInventory } from '../messages/inventory.ts'
 import { serviceManager } from '../managers/manager.ts'
 
-/** A difference between the inventory and the present state. */
-export interface Difference {
+/** A finding about the inventory, with what was expected and what was seen. */
+export interface Difference extends Finding {
   /** The host or cluster, such as `h1` or `demo`. */
   readonly where: string
   /** The state that the inventory describes. */
@@ -20,8 +23,17 @@ export interface Difference {
   readonly hint: string
 }
 
-export function difference(where: string, expected: string, seen: string, hint = ''): Difference {
-  return { where, expected, seen, hint }
+type Compared = readonly [expected: string, seen: string, hint?: string]
+
+export function difference(
+  code: keyof typeof ofInventory,
+  about: { readonly host: string } | { readonly cluster: string },
+  ...[expected, seen, hint = '']: Compared
+): Difference {
+  const [host, cluster] = 'host' in about ? [about.host, ''] : ['', about.cluster]
+  const at = new Date().toISOString()
+  const finding = explain(found(code, { host, expected, seen, hint }), { cluster, timeOf: () => at })
+  return { ...finding, where: host || cluster, expected, seen, hint }
 }
 
 export interface CheckedHost {
@@ -49,12 +61,21 @@ export interface CheckedHost {
 /** Returns the differences on one host. Pure. */
 export function judgeHost(host: CheckedHost): readonly Difference[] {
   const member = memberOn(host.cluster, host.host)
-  const found = [...ofAnyHost(host), ...(member === undefined ? ofSpare(host) : ofMember(host, member))]
-  return found.flatMap((one) => (one ? [difference(host.host, ...one)] : []))
+  const coded = (code: keyof typeof ofInventory, all: readonly Found[]) =>
+    all.flatMap((one) => (one ? difference(code, { host: host.host }, ...one) : []))
+  return [
+    ...coded('inventory-host-differs', ofAnyHost(host)),
+    ...(member === undefined
+      ? coded('inventory-spare-in-use', ofSpare(host))
+      : [
+          ...coded('inventory-member-differs', ofMember(host, member)),
+          ...coded('inventory-setting-differs', ofConfig(host, member)),
+        ]),
+  ]
 }
 
 /** A difference without its host, or false if there is none. */
-type Found = readonly [expected: string, seen: string, hint: string] | false
+type Found = Compared | false
 
 function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: CheckedHost): readonly Found[] {
   const { binDir, versionsDir } = layout
@@ -146,7 +167,6 @@ function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
         `etcd ${facts.etcd} in ${layout.binDir}`,
         'Correct binDir, or restart etcd.',
       ],
-    ...ofConfig(hostSeen, member),
   ]
 }
 

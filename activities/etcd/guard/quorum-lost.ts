@@ -27,8 +27,6 @@ export interface QuorumVerdict {
   readonly voters: number
   /** The hosts of members whose state nobody could find out. */
   readonly unseen: readonly string[]
-  /** The hosts of members that answer only their peers, because they wait for a quorum. */
-  readonly waiting: readonly string[]
   /** etcd runs on a majority of the hosts without telling its state, so their data may be the newest. */
   readonly majorityRunsUnread: boolean
 }
@@ -70,19 +68,27 @@ export function mayHaveStaleLeader(seats: readonly SeatFacts[]): boolean {
   return seats.every(isDoubtful) && whyQuorumLives(seats) !== undefined
 }
 
-/** Asks every member, and about a silent one its own host or all others. `seats` saves the first round of questions. */
-export function examineQuorum(
+/** Judges the quorum by the answers of the members. Asks about a silent one on its own host, or else on all others. */
+export async function examineQuorum(
   context: ActionContext,
   cluster: Cluster,
-  seats?: readonly SeatFacts[],
+  asked?: readonly SeatFacts[],
 ): Promise<QuorumVerdict> {
-  return twiceIfUnknown(context, async (first) =>
-    examineSeats(context, cluster, await sweepVoters(context, cluster, { asked: first ? seats : undefined })),
-  )
+  return examineSeats(context, cluster, await sweepVoters(context, cluster, { asked }))
 }
 
+/** The verdict if no member could be asked. */
+export const unasked = (voters: number, why: string): QuorumVerdict => ({
+  lost: 'unknown',
+  why,
+  recoverable: false,
+  voters,
+  unseen: [],
+  majorityRunsUnread: false,
+})
+
 /** A member that starts or ends between two looks seems to answer its host and not Quorate. */
-async function twiceIfUnknown(
+export async function twiceIfUnknown(
   { signal }: ActionContext,
   examine: (first: boolean) => Promise<QuorumVerdict>,
 ): Promise<QuorumVerdict> {
@@ -137,16 +143,7 @@ async function examineSeats(
   const told = votersOf(seats)
   const size = Object.keys(cluster.members).length
   const lives = whyQuorumLives(seats)
-  if (lives !== undefined)
-    return {
-      lost: 'no',
-      why: lives,
-      recoverable: false,
-      voters: told.length || size,
-      unseen: [],
-      waiting: [],
-      majorityRunsUnread: false,
-    }
+  if (lives !== undefined) return { ...unasked(told.length || size, lives), lost: 'no' }
   const silent = seats.filter(({ status }) => status === undefined)
   const findings = await Promise.all(
     silent.map(async (seat): Promise<HostFinding> => {
@@ -161,11 +158,7 @@ async function examineSeats(
     .filter((voter) => voter.name !== '' && !Object.hasOwn(cluster.members, voter.name))
     .filter((voter) => hostOfPeer(cluster, voter) === undefined)
     .map(({ name }) => name)
-  // Without the membership it is unknown whether those that wait are enough.
-  return {
-    ...judgeQuorum(voters.length || size, findings, unlisted),
-    waiting: voters.length > 0 ? waiting : [],
-  }
+  return judgeQuorum(voters.length || size, findings, unlisted)
 }
 
 async function votersOfPeers(context: ActionContext, cluster: Cluster, hosts: readonly string[]) {
@@ -189,7 +182,7 @@ export function judgeQuorum(
   voters: number,
   findings: readonly HostFinding[],
   unlisted: readonly string[] = [],
-): Omit<QuorumVerdict, 'waiting'> {
+): QuorumVerdict {
   const quorum = quorumOf(voters)
   const that = (...states: readonly SilenceFinding['state'][]) =>
     findings.filter(({ state }) => states.includes(state))

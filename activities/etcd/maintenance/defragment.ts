@@ -13,7 +13,7 @@ import { numberOf } from '../../common/given.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readDisk } from '../../host/inspect/disk.ts'
-import { longestMs, reclaimableBytes } from './fragmentation.ts'
+import { longestMs, reclaimableBytes } from '../inspect/fragmentation.ts'
 import { freedText } from './sentences.ts'
 
 /**

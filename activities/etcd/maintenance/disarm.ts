@@ -8,7 +8,7 @@ import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
-import { readQuotaBytes } from './quota.ts'
+import { readQuotaBytes } from '../inspect/metrics.ts'
 
 interface DisarmRequest {
   readonly cluster: string

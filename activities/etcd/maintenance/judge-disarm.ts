@@ -1,6 +1,5 @@
-import { bytesText } from '../../../dsl/util/duration.ts'
+import { bytesText, percent } from '../../../dsl/util/duration.ts'
 import type { Alarm } from '../client/answers.ts'
-import { percent } from './fragmentation.ts'
 
 export interface Raised {
   readonly alarms: readonly Alarm[]

@@ -4,9 +4,10 @@ import { inspectCluster } from '../inspect/inspect.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
-import { defaultWorthBytes, reclaimableBytes, worthDefragmenting } from './fragmentation.ts'
-import { quotaAdvice } from './quota-advice.ts'
-import { readQuotaBytes } from './quota.ts'
+import { defaultWorthBytes, reclaimableBytes, worthDefragmenting } from '../inspect/fragmentation.ts'
+import { messageOf } from '../messages/explain.ts'
+import { judgeQuotas } from '../rules/quota.ts'
+import { readQuotaBytes } from '../inspect/metrics.ts'
 import { databaseText } from './sentences.ts'
 
 const text = z.string()
@@ -92,9 +93,9 @@ export const maintenancePlan = defineAction({
       noSpace,
       corrupt: raised('CORRUPT'),
       worthwhile: members.filter(({ worth }) => worth).map((member) => member.name),
-      advice: quotaAdvice(
+      advice: judgeQuotas(
         members.map((each) => ({ ...each, member: each.name, sizeBytes: each.dbSizeBytes })),
-      ).map((advice) => advice.text),
+      ).map(messageOf),
     }
   },
 })

@@ -98,8 +98,13 @@ export const exitCauses = {
     remedy: 'unknown',
     text: 'etcd ended because it found no data, and no other member answered it.',
   },
+  v2Content: {
+    says: /illegal v2store content|custom content in v2store/,
+    remedy: 'repair',
+    text: 'etcd ended because its data has keys of the v2 API.',
+  },
   wrongVersion: {
-    says: /invalid downgrade|cannot be downgraded|version \S+ is not supported|incompatible with current running cluster|illegal v2store content/,
+    says: /invalid downgrade|cannot be downgraded|version \S+ is not supported|incompatible with current running cluster/,
     remedy: 'repair',
     text: 'etcd ended because its version does not fit its data or the cluster.',
   },

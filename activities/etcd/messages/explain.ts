@@ -1,12 +1,35 @@
 import { typed } from '../../host/ssh/quote.ts'
 import { ofAnswers } from './answers.ts'
 import { type Evidence, type Finding, type Remedy } from './finding.ts'
+import { ofHosts } from './hosts.ts'
+import { ofInventory } from './inventory.ts'
+import { ofDownMembers, ofMembership } from './members.ts'
+import { ofQuorum } from './quorum.ts'
 import { type Proposal, remedyText } from './remedies.ts'
+import { ofSpace, ofVersions } from './upkeep.ts'
 
 /** All codes, by the heading that the manual lists them under. A code is never renamed. */
-export const groups = { 'Answers of the members': ofAnswers }
+export const groups = {
+  Quorum: ofQuorum,
+  'Members that are down': ofDownMembers,
+  'Membership and data': ofMembership,
+  'Hosts and network': ofHosts,
+  Space: ofSpace,
+  'Versions and size': ofVersions,
+  'Answers of the members': ofAnswers,
+  Inventory: ofInventory,
+}
 
-const messages = { ...ofAnswers }
+const messages = {
+  ...ofQuorum,
+  ...ofDownMembers,
+  ...ofMembership,
+  ...ofHosts,
+  ...ofSpace,
+  ...ofVersions,
+  ...ofAnswers,
+  ...ofInventory,
+}
 
 export type Code = keyof typeof messages
 export type EvidenceOf<Of extends Code> = Parameters<(typeof messages)[Of]['say']>[0]

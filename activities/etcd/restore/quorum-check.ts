@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { sweep } from '../client/sweep.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { examineQuorum, quorumLost } from '../guard/quorum-lost.ts'
+import { examineQuorum, quorumLost, twiceIfUnknown } from '../guard/quorum-lost.ts'
 import { yesNoUnknown } from '../inspect/inspection.ts'
 import { lost } from './survey-view.ts'
 
@@ -29,7 +29,12 @@ export const quorumCheck = defineAction({
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seats = await sweep(cluster, context.cluster(name), {}, { signal: context.signal })
-    const { lost: verdict, why, recoverable, unseen } = await examineQuorum(context, cluster, seats)
+    const {
+      lost: verdict,
+      why,
+      recoverable,
+      unseen,
+    } = await twiceIfUnknown(context, (first) => examineQuorum(context, cluster, first ? seats : undefined))
     const answering = seats.filter(({ status }) => status !== undefined).map(({ host }) => host)
     const silent = seats.filter(({ status }) => status === undefined).map(({ host }) => host)
     return {

@@ -7,16 +7,21 @@
 #   work_dir   Quorate's directory on the host
 #   the rest   the command, without the file
 # Output: that of the command.
+# Exit code: 3 if the database is missing, or if the program has run and rejects it.
 
 bin=$1 data=$2 work_dir=$3
 shift 3
 
 db=$data/member/snap/db work=$work_dir/survey
 umask 077
-[ -f "$db" ] || { echo 'there is none' >&2; exit 1; }
+[ -f "$db" ] || { echo 'there is none' >&2; exit 3; }
 mkdir -p "$work" && copy=$(mktemp "$work/db.XXXXXX") || exit 1
 trap 'rm -f "$copy"' EXIT
 trap 'exit 1' HUP INT TERM
 cp "$db" "$copy" || exit 1
+export ETCDCTL_API=3
 if [ -x "$bin/etcdutl" ]; then "$bin/etcdutl" "$@" "$copy"
-else ETCDCTL_API=3 "$bin/etcdctl" "$@" "$copy" 2>/dev/null || { echo 'etcdctl cannot read it' >&2; exit 1; }; fi
+elif "$bin/etcdctl" snapshot --help 2>/dev/null | grep -q status; then "$bin/etcdctl" "$@" "$copy"
+else echo 'etcdutl is not installed' >&2; exit 1; fi
+# A Go program exits with 2 after a panic, as on a damaged page.
+case $? in 0) ;; 1 | 2) exit 3 ;; *) exit 1 ;; esac

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { hex32 } from '../backup/snapshot-script.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { oneLine } from '../../../dsl/util/text.ts'
 import type { KeyspaceHash } from '../client/answers.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
@@ -20,11 +21,15 @@ const status = z.object({
   totalSize: z.number(),
 })
 
-/** Reads hash, revision, number of keys and size of a database. */
-export async function readDatabase(stopped: Stopped) {
-  const { hash, revision, totalKey, totalSize } = status.parse(
-    await askOfCopy(stopped, ['snapshot', 'status', '-w', 'json']),
-  )
+export type DatabaseStatus = Readonly<
+  Record<'revision' | 'totalKey' | 'dbSizeBytes', number> & { hash: string }
+>
+
+/** Reads hash, revision, number of keys and size of a database, or why etcdutl rejects it. Throws if that cannot run. */
+export async function readDatabase(stopped: Stopped): Promise<DatabaseStatus | { readonly damage: string }> {
+  const asked = await askOfCopy(stopped, ['snapshot', 'status', '-w', 'json'])
+  if ('damage' in asked) return asked
+  const { hash, revision, totalKey, totalSize } = status.parse(asked.value)
   return { hash: hex32(hash), revision, totalKey, dbSizeBytes: totalSize }
 }
 
@@ -32,19 +37,25 @@ const keyspace = z.object({ hash: z.number(), hashRevision: z.number(), compactR
 
 /** Hashes the keys of a database like a running member does. Needs etcdutl 3.6 (`etcdutl hashkv --help`). */
 export async function hashDatabase(stopped: Stopped, revision: number): Promise<KeyspaceHash> {
-  return keyspace.parse(await askOfCopy(stopped, ['hashkv', '--rev', String(revision), '-w', 'json']))
+  const asked = await askOfCopy(stopped, ['hashkv', '--rev', String(revision), '-w', 'json'])
+  if ('damage' in asked) throw new ActionError(asked.damage)
+  return keyspace.parse(asked.value)
 }
 
 /** Runs an etcdutl command on a copy of the database, because etcdutl may write to the file that it opens. */
-async function askOfCopy({ host, layout, path }: Stopped, words: readonly string[]): Promise<unknown> {
+async function askOfCopy(
+  { host, layout, path }: Stopped,
+  words: readonly string[],
+): Promise<{ readonly value: unknown } | { readonly damage: string }> {
   const { code, stdout, stderr } = await host.exec({
     argv: ['sh', '-c', copyScript, 'survey', layout.binDir, path, host.workDir, ...words],
     privileged: true,
     timeoutMs: 10 * 60_000,
   })
-  if (code !== 0)
-    throw new ActionError(`The database in ${path} on ${host.name} cannot be read: ${stderr.trim()}.`)
-  return JSON.parse(stdout)
+  if (code === 0) return { value: JSON.parse(stdout) }
+  const why = `The database in ${path} on ${host.name} cannot be read: ${oneLine(stderr.trim(), 300)}.`
+  if (code === 3) return { damage: why }
+  throw new ActionError(why)
 }
 
 const copyScript = shellScript('etcd/restore/read-database.sh')

@@ -3,6 +3,7 @@ import type { Json } from '../../../dsl/program/program.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { yesNoUnknown } from '../inspect/inspection.ts'
+import { finding } from '../messages/finding.ts'
 import { backupView } from '../backup/view.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
@@ -70,6 +71,8 @@ export const survey = z.strictObject({
     'Whether the quorum is lost. `lost` is also true if this is unknown only because of hosts that nobody hears from',
   ),
   why: text.describe('The reason, as a sentence'),
+  decision: text.describe('The code of the finding that decides the recovery; "" if the quorum is not lost'),
+  findings: z.array(finding).describe('That finding, with its evidence'),
   instead: text.describe('What to do if the quorum is not lost, as sentences; "" otherwise'),
   hosts: z.array(hostView).describe('Every host of the cluster, members first'),
   byHost: z.record(text, hostView).describe('The same hosts by name'),
@@ -145,6 +148,8 @@ export function completeSurvey(given: Values): Json {
     lossByHost: Object.fromEntries(losses),
     losesBy: losesByWay(losesOf('survivor'), losesOf('snapshot')),
     needless: needlessRestore(textOf(given['recommend']), textOf(given['because'])),
+    decision: '',
+    findings: [],
     rejected: [],
     differ: '',
     mendFirst: '',

@@ -167,7 +167,7 @@ function testFaults(): void {
     await world.lab.kill('h3')
     const lost = await inspect()
     expect(lost.advice).toMatch(
-      /^It is unknown whether demo has a quorum\. .* etcd-recover shows what is left.* -i acknowledgeUnreachable=h2,h3/,
+      /^It is unknown whether demo has a quorum\. .*etcd-recover.* -i acknowledgeUnreachable=h2,h3/,
     )
     expect(lost.hosts).toMatch(/^h3 +etcd-3 +NO /m)
 

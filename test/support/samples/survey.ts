@@ -1,38 +1,41 @@
+import { unasked } from '../../../activities/etcd/guard/quorum-lost.ts'
 import { judgeLog } from '../../../activities/etcd/managers/exit-cause.ts'
 import { quorumOf, summaryOf } from '../../../activities/etcd/inspect/assess.ts'
 import { type Inspection, type MemberView, unknownLag } from '../../../activities/etcd/inspect/inspection.ts'
-import type {
-  DatabaseSeen,
-  SurveyedHost,
-  Surveyed,
-  NetworkPath,
-} from '../../../activities/etcd/maintenance/survey-view.ts'
+import {
+  type NetworkPath,
+  type Observation,
+  type ObservedHost,
+  unknownHost,
+} from '../../../activities/etcd/observe/observation.ts'
 
 /**
  * Describes a survey for tests: the members etcd-1, etcd-2 … on h1, h2 …, then spares. The first member is the leader. All
  * are healthy except for the given changes.
  */
 export interface Sample extends Partial<
-  Pick<Surveyed, 'quorum' | 'moves' | 'isCompacted' | 'controlPlane' | 'readdressed' | 'running' | 'unknown'>
+  Pick<Observation, 'slow' | 'moves' | 'isCompacted' | 'controlPlane' | 'readdressed' | 'running' | 'unknown'>
 > {
+  readonly quorum?: Partial<Observation['quorum']>
   readonly members?: number
   readonly spares?: number
   readonly member?: Readonly<Record<string, Partial<MemberView>>>
-  readonly host?: Readonly<Record<string, Partial<SurveyedHost>>>
+  readonly host?: Readonly<Record<string, Partial<ObservedHost>>>
   /** Closed connections, such as `h1>h2`. */
   readonly closed?: readonly string[]
-  readonly database?: Readonly<Record<string, Partial<DatabaseSeen>>>
+  readonly database?: Readonly<Record<string, Partial<Observation['databases'][number]>>>
   readonly etcd?: Partial<Inspection>
-  readonly certificates?: Surveyed['certificates']
+  readonly certificates?: Observation['certificates']
 }
 
+const at = '2026-01-01T00:00:00.000Z'
 const MiB = 2 ** 20
 const GiB = 2 ** 30
 
-export function sampleSurvey(sample: Sample = {}): Surveyed {
+export function sampleSurvey(sample: Sample = {}): Observation {
   const { members: size = 3, spares = 1 } = sample
-  const members = numbers(size).map((at) => memberOf(at, sample))
-  const hosts = numbers(size + spares).map((at) => hostOf(at, size, sample))
+  const members = numbers(size).map((n) => memberOf(n, sample))
+  const hosts = numbers(size + spares).map((n) => hostOf(n, size, sample))
   const ways = hosts
     .filter(({ reachable }) => reachable)
     .flatMap(({ host: from }) => hosts.slice(0, size).map(({ host: to }) => wayOf(from, to, sample)))
@@ -43,6 +46,8 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
   const isLed = members.some(({ isLeader }) => isLeader)
   return {
     cluster: 'demo',
+    at,
+    slow: sample.slow ?? [],
     etcd: {
       clusterId: 'c1',
       voters,
@@ -79,7 +84,12 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
     },
     hosts,
     ways,
-    quorum: sample.quorum ?? { lost: isLed ? 'no' : 'yes', why: '', recoverable: !isLed },
+    quorum: {
+      ...unasked(voters, 'Nobody leads.'),
+      lost: isLed ? 'no' : 'yes',
+      recoverable: !isLed,
+      ...sample.quorum,
+    },
     isCompacted: sample.isCompacted ?? false,
     running: sample.running ?? [],
     readdressed: sample.readdressed ?? [],
@@ -93,6 +103,7 @@ export function sampleSurvey(sample: Sample = {}): Surveyed {
       inUseBytes: 18 * MiB,
       quotaBytes: 2 * GiB,
       worth: false,
+      metrics: {},
       ...sample.database?.[name],
     })),
   }
@@ -111,11 +122,13 @@ export const down: Partial<MemberView> = {
   version: '',
   lag: unknownLag,
   why: 'it does not answer',
+  reason: 'member-unreachable',
 }
 
-export const silent: Partial<SurveyedHost> = {
+export const silent: Partial<ObservedHost> = {
   reachable: false,
   why: 'no answer within 10 s.',
+  examined: false,
   service: 'unknown',
   data: 'unknown',
   memberId: '',
@@ -128,16 +141,16 @@ export const silent: Partial<SurveyedHost> = {
 }
 
 function numbers(count: number): readonly number[] {
-  return Array.from({ length: count }, (_, at) => at + 1)
+  return Array.from({ length: count }, (_, n) => n + 1)
 }
 
-function memberOf(at: number, { member }: Sample): MemberView {
-  const name = `etcd-${at}`
+function memberOf(n: number, { member }: Sample): MemberView {
+  const name = `etcd-${n}`
   return {
     name,
-    id: `a${at}`,
-    host: `h${at}`,
-    peerHost: `h${at}`,
+    id: `a${n}`,
+    host: `h${n}`,
+    peerHost: `h${n}`,
     reachable: true,
     serves: 'yes',
     stray: false,
@@ -145,7 +158,7 @@ function memberOf(at: number, { member }: Sample): MemberView {
     why: '',
     reason: '',
     started: true,
-    isLeader: at === 1,
+    isLeader: n === 1,
     isLearner: false,
     version: '3.6.16',
     clusterVersion: '3.6.0',
@@ -166,31 +179,26 @@ function memberOf(at: number, { member }: Sample): MemberView {
   }
 }
 
-function hostOf(at: number, size: number, { host }: Sample): SurveyedHost {
-  const name = `h${at}`
-  const isMember = at <= size
+function hostOf(n: number, size: number, { host }: Sample): ObservedHost {
+  const name = `h${n}`
+  const isMember = n <= size
   return {
+    ...unknownHost,
+    at,
+    path: '/d',
+    examined: true,
+    open: 'no',
     host: name,
-    member: isMember ? `etcd-${at}` : '',
+    member: isMember ? `etcd-${n}` : '',
     reachable: true,
-    why: '',
     lastStart: judgeLog('etcd runs'),
-    fenced: false,
-    leftOut: false,
-    fencedBy: '',
-    fencedAt: '',
     data: isMember ? 'there' : 'none',
-    memberId: isMember ? `a${at}` : '',
+    memberId: isMember ? `a${n}` : '',
     clusterId: isMember ? 'c1' : '',
-    databaseBytes: -1,
-    copies: [],
-    obstacles: [],
     service: isMember ? 'running' : 'stopped',
     version: '3.6.16',
     freeBytes: 30 * GiB,
     diskBytes: 40 * GiB,
-    logFreeBytes: -1,
-    logDiskBytes: -1,
     clockOffsetMs: 1,
     clockWithinMs: 3,
     certificates: isMember
@@ -201,5 +209,40 @@ function hostOf(at: number, size: number, { host }: Sample): SurveyedHost {
 }
 
 function wayOf(from: string, to: string, { closed = [] }: Sample): NetworkPath {
-  return { from, to, state: closed.includes(`${from}>${to}`) ? 'closed' : 'open' }
+  return {
+    from,
+    to,
+    address: to,
+    unresolved: false,
+    state: closed.includes(`${from}>${to}`) ? 'closed' : 'open',
+  }
 }
+
+export const alarms = (...all: readonly (readonly ['NOSPACE' | 'CORRUPT', member: string])[]) => ({
+  alarms: all.map(([kind, member]) => `${kind} on ${member || 'the member with ID beef'}`),
+  raised: all.map(([kind, member]) => ({ kind, member, memberId: 'beef' })),
+})
+
+/** A host whose etcd has ended with an error. */
+export const died = (error: string, service: ObservedHost['service'] = 'stopped', times = 1) => ({
+  service,
+  lastStart: judgeLog(
+    `{"level":"info","msg":"Running: "}\n{"level":"fatal","error":"${error}"}\n`.repeat(times),
+  ),
+})
+
+/** A host whose etcd is stopped, and whose log and database were read. */
+export const readable = ({
+  term = 2,
+  index = 100,
+  commit = index,
+  revision = 50,
+}: Partial<Record<string, number>> = {}) =>
+  ({
+    service: 'stopped',
+    lastStart: judgeLog('{"level":"info","msg":"received signal; shutting down"}'),
+    walEnd: { term, index, commit },
+    database: { revision, totalKey: 1, hash: '', dbSizeBytes: 1 },
+  }) as const
+
+export const wiped = { service: 'stopped', data: 'none', memberId: '', clusterId: '' } as const

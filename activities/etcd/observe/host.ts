@@ -1,0 +1,169 @@
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { attempt } from '../../common/failure.ts'
+import { memberOn } from '../../common/look-up.ts'
+import { logOf } from '../../host/files/names.ts'
+import { readDisk } from '../../host/inspect/disk.ts'
+import { whyNotMounted } from '../../host/inspect/not-mounted.ts'
+import { measureSize } from '../../host/inspect/room.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { readCertificateExpiries } from '../config/certificates.ts'
+import { whyLogElsewhere } from '../config/log-place.ts'
+import { readSettings } from '../config/settings-on-host.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
+import { measureClockOffset, readHostFacts } from '../host/facts.ts'
+import { readWalEnd } from '../host/wal-end.ts'
+import type { Identity } from '../host/wal-head.ts'
+import { readFenceNote } from '../managers/fence-note.ts'
+import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
+import { isFenced, readServiceState } from '../managers/manager.ts'
+import { readOwner } from '../managers/owner.ts'
+import { readDatabase } from '../restore/read-database.ts'
+import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
+
+type Facts = Partial<ObservedHost>
+
+/** Observes one host. Never throws because of the host: the checks that failed are in `unknown`. */
+export async function observeHost(
+  context: ActionContext,
+  cluster: Cluster,
+  name: string,
+  details: boolean,
+): Promise<ObservedHost> {
+  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+  const leftOut = cluster.leftOut?.includes(name) === true
+  const blank = {
+    ...unknownHost,
+    host: name,
+    member: memberOn(cluster, name) ?? '',
+    leftOut,
+    path: layout.dataDir,
+  }
+  // Only a recovery asks the etcd of a spare, because it has to be fenced too.
+  const asksEtcd = !details || blank.member !== ''
+  const asked = asksEtcd
+    ? attempt(() => context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
+    : undefined
+  const checks: Readonly<Record<string, () => Promise<Facts>>> = {
+    service: () => readService(host, layout),
+    log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
+    data: () => readData(host, layout),
+    version: async () => ({ version: (await readHostFacts(host, layout)).etcd ?? '' }),
+    disk: () => readDisks(host, layout),
+    settings: () => readConfiguration(host, layout),
+    ...(details
+      ? {
+          database: async () => ({
+            databaseBytes: (await measureSize(host, `${layout.dataDir}/member/snap/db`)) ?? -1,
+          }),
+          clock: () => readClock(host),
+        }
+      : { owner: async () => ({ owner: await readOwner(host, layout) }) }),
+  }
+  const [reached, status, ...read] = await Promise.all([
+    attempt(() => host.exec({ reads: true, argv: ['true'] })),
+    asked,
+    ...Object.entries(checks).map(async ([what, check]) => ({ what, ...(await attempt(check)) })),
+  ])
+  const seen: ObservedHost = {
+    ...blank,
+    at: new Date().toISOString(),
+    ...(status && 'value' in status && { status: status.value }),
+  }
+  if ('why' in reached) return { ...seen, why: reached.why }
+  const failed = read.filter((one) => 'why' in one)
+  const facts: Facts = Object.assign({}, ...read.map((one) => ('value' in one ? one.value : {})))
+  const dataError = facts.dataError ?? failed.find(({ what }) => what === 'data')?.why ?? ''
+  const unknown = failed.map(({ what, why }) => `The ${what} of ${name}: ${why}`)
+  if (facts.dataError) unknown.push(`The data of ${name}: ${dataError}`)
+  return { ...seen, ...facts, reachable: true, dataError, unknown }
+}
+
+/** Scripts cannot tell whether etcd is fenced, so the note of the run that fenced it counts there. */
+async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
+  const [service, isUp, note] = await Promise.all([
+    readServiceState(host, layout),
+    isFenced(host, layout.service),
+    readFenceNote(host, layout),
+  ])
+  const fenced = isUp ?? (note !== undefined && service === 'stopped')
+  return { service, fenced, ...(fenced && note && { fencedBy: note.run, fencedAt: note.at }) }
+}
+
+async function readData(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
+  const { inPlace, aside } = await readDataDirectories(host, layout)
+  const copies = aside.map(({ path, identity }) => ({ path, ...idsOf(identity) }))
+  const isEmpty = inPlace === undefined || inPlace.empty
+  const dataError =
+    inPlace?.unreadable ?? (isEmpty ? await whyNotMounted(host, [layout.dataDir, logOf(layout)]) : '')
+  if (dataError !== '') return { copies, dataError }
+  return {
+    copies,
+    data: isEmpty ? 'none' : 'there',
+    open: inPlace?.open ?? 'no',
+    wal: inPlace?.log ?? '',
+    ...idsOf(inPlace?.identity),
+  }
+}
+
+const idsOf = (identity: Identity | undefined) => ({
+  memberId: identity?.memberId ?? '',
+  clusterId: identity?.clusterId ?? '',
+})
+
+async function readDisks(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
+  const [data, log] = await Promise.all([readDisk(host, layout.dataDir), readDisk(host, logOf(layout))])
+  return {
+    freeBytes: data.freeBytes,
+    diskBytes: data.totalBytes,
+    ...(log.mountedOn !== data.mountedOn && { logFreeBytes: log.freeBytes, logDiskBytes: log.totalBytes }),
+  }
+}
+
+async function readClock(host: RemoteHost): Promise<Facts> {
+  const { ms, withinMs } = await measureClockOffset(host)
+  return { clockOffsetMs: ms, clockWithinMs: Math.ceil(withinMs) }
+}
+
+async function readConfiguration(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
+  const settings = await readSettings(host, layout)
+  if (settings === undefined) return {}
+  const [ends, walElsewhere] = await Promise.all([
+    readCertificateExpiries(host, layout, settings),
+    whyLogElsewhere(host, layout, settings),
+  ])
+  return {
+    certificates: ends.map(({ path, endMs }) => certificateSeen(path, endMs)),
+    advertised: settings.get('initial-advertise-peer-urls')?.split(',') ?? [],
+    joinsAs: settings.get('initial-cluster-state') ?? 'new',
+    walElsewhere,
+  }
+}
+
+export function certificateSeen(path: string, endMs: number): CertificateSeen {
+  const days = Math.floor((endMs - Date.now()) / 86_400_000)
+  return { path, endsAt: new Date(endMs).toISOString(), days }
+}
+
+/** Reads how far the data of a host has come: from its files if etcd is stopped, else the time when it lost its leader. */
+export async function readStoppedData(
+  context: ActionContext,
+  cluster: Cluster,
+  seen: ObservedHost,
+): Promise<Facts> {
+  const [host, layout] = [context.host(seen.host), layoutOn(cluster, seen.host)]
+  const { path, open } = seen
+  if (!seen.reachable) return {}
+  if (seen.status) return { leaderLostAt: await readLeaderLoss(host, layout.service) }
+  if (seen.data !== 'there' || open === 'yes') return {}
+  if (open === 'unknown')
+    return { dataError: `A process may use ${path} on ${host.name}: the host cannot tell.` }
+  if (seen.walElsewhere !== '') return { dataError: seen.walElsewhere }
+  if (seen.memberId === '') return { damage: `${path} on ${host.name} has no readable write-ahead log.` }
+  const end = await attempt(() => readWalEnd(host, seen.wal, context.signal))
+  if ('why' in end) return { dataError: end.why }
+  const read = await attempt(() => readDatabase({ host, layout, path }))
+  if ('why' in read) return { walEnd: end.value, dataError: read.why }
+  return { walEnd: end.value, ...('damage' in read.value ? read.value : { database: read.value }) }
+}

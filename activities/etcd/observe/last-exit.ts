@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { oneLine } from '../../../dsl/util/text.ts'
+import { attempt } from '../../common/failure.ts'
+import { readMounts, pathOnHost } from '../config/mounts.ts'
+import { readWrittenSettings } from '../config/settings-on-host.ts'
+import { hasFailed, judgeLog, type LastStart, messageIn } from '../managers/exit-cause.ts'
+import { readLastStart, readLastStartIn } from '../managers/last-start.ts'
+import { readServiceState } from '../managers/manager.ts'
+import { logOf } from '../../host/files/names.ts'
+import { jobsDirectory } from '../../host/ssh/job.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { ObservedHost } from './observation.ts'
+
+/** Finds out how the etcd of a member that does not answer has ended, and whether it is in a crash loop. */
+export async function examineEnd(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  before: ObservedHost,
+  signal: AbortSignal,
+): Promise<ObservedHost> {
+  let { service, lastStart } = before
+  // A service manager reports "running" between two crashes.
+  for (let again = 0; again < 3 && service === 'running' && !hasFailed(lastStart); again++) {
+    await sleep(1000, undefined, { signal })
+    service = await readServiceState(host, layout)
+    lastStart = await readLastStart(host, layout.service)
+  }
+  if (service === 'running' && hasFailed(lastStart)) service = 'restarting'
+  if (service !== 'running' && ['unknown', 'noEnd', 'fatal'].includes(lastStart.cause))
+    lastStart = (await inOwnFile(host, layout)) ?? lastStart
+  if (service !== 'running' && !hasFailed(lastStart))
+    lastStart = (await failedStart(host, layout)) ?? lastStart
+  return { ...before, service, lastStart }
+}
+
+/** With `log-outputs`, the service manager gets none of etcd's lines. */
+async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
+  const settings = await attempt(() => readWrittenSettings(host, layout))
+  const outputs = 'value' in settings ? (settings.value?.get('log-outputs') ?? '') : ''
+  const file = outputs.split(',').find((output) => output.startsWith('/'))
+  if (file === undefined) return undefined
+  const found = await readLastStartIn(host, pathOnHost(await readMounts(host, layout), file))
+  return hasFailed(found) ? found : undefined
+}
+
+/**
+ * Returns the failure of the last etcd-start-members on a host, unless etcd has run since. Where the log shows no failure,
+ * the same start would otherwise be advised for ever.
+ */
+async function failedStart(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
+  const step = `members[${host.name}]/start`.replace(/[^A-Za-z0-9._-]/g, '_')
+  const argv = ['sh', '-c', failedScript, 'failed', jobsDirectory(host), step, logOf(layout)]
+  const { code, stdout } = await host.exec({ reads: true, argv, privileged: true, prints: 'data' })
+  if (code !== 0) return undefined
+  const found = judgeLog(stdout)
+  if (hasFailed(found)) return { ...found, repeated: true }
+  const line = oneLine(messageIn(stdout.trim().split('\n').at(-1) ?? ''), 300)
+  return {
+    cause: 'fatal',
+    remedy: 'unknown',
+    repeated: true,
+    line,
+    at: '',
+    text: `Its last start failed: "${line}".`,
+  }
+}
+
+/** Prints the error output of the newest try of a step if it failed. Arguments: jobs, step, write-ahead log. */
+const failedScript = String.raw`
+code=$(ls -t "$1"/*."$2".*/*/code 2>/dev/null | head -n 1)
+[ -n "$code" ] && read -r status _ <"$code" && [ "$status" != 0 ] || exit 1
+[ -z "$(find "$3" -name '*.wal' -newer "$code" 2>/dev/null)" ] || exit 1
+tail -n 60 "$(dirname "$code")/err" | cut -c 1-1000
+`

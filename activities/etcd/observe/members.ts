@@ -1,0 +1,71 @@
+import { readFile } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { InputError } from '../../common/failure.ts'
+import { expiryOf } from '../../host/inspect/judge-certificate.ts'
+import { examineQuorum, unasked } from '../guard/quorum-lost.ts'
+import { type Answers, assess, quorumOf } from '../inspect/assess.ts'
+import { askMembers } from '../inspect/inspect.ts'
+import { certificateSeen } from './host.ts'
+import type { CertificateSeen, Observation } from './observation.ts'
+
+/** Asks the members. The inspection and the verdict on the quorum rest on the same answers. */
+export async function observeMembers(
+  context: ActionContext,
+  cluster: Cluster,
+  hash: boolean,
+): Promise<Pick<Observation, 'at' | 'etcd' | 'quorum' | 'slow' | 'unknown'>> {
+  try {
+    const answers = await askAfterElection(context, cluster, hash)
+    const at = new Date().toISOString()
+    const etcd = assess({ ...answers, observedAt: at })
+    const quorum = await examineQuorum(context, cluster, answers.seats)
+    const voters = quorum.lost === 'no' ? etcd.voters : quorum.voters
+    const unknown = etcd.members
+      .filter(({ serves }) => serves === 'unknown')
+      .map(({ name }) => `Whether ${name} serves.`)
+    return { at, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum, slow: [], unknown }
+  } catch (error) {
+    // The TLS files or the password cannot be used. The hosts can still be observed.
+    if (!(error instanceof InputError)) throw error
+    const blank = { url: '', linearizable: false, reads: false }
+    const seats = Object.entries(cluster.members).map(([member, host]) => ({ member, host, ...blank }))
+    const why = `No member could be asked: ${error.message}`
+    const etcd = assess({ cluster, at: {}, seats, maxLag: 0 })
+    return {
+      at: new Date().toISOString(),
+      etcd,
+      quorum: unasked(seats.length, why),
+      slow: [],
+      unknown: [why],
+    }
+  }
+}
+
+/** Asks again while most members answer without a leader: an election is not a lost quorum. */
+async function askAfterElection(context: ActionContext, cluster: Cluster, hash: boolean): Promise<Answers> {
+  const { signal } = context
+  for (let again = 0; ; again++) {
+    const answers = await askMembers(cluster, context.cluster(cluster.name), {
+      hash,
+      tolerate: ['NOSPACE'],
+      signal,
+    })
+    const { leader, members, voters } = assess(answers)
+    const mayElect = 2 * members.filter(({ reachable }) => reachable).length > voters
+    if (leader !== '' || !mayElect || again === 3) return answers
+    await sleep(1000, undefined, { signal })
+  }
+}
+
+export async function readOwnCertificates({ name, tls }: Cluster) {
+  const certificates: CertificateSeen[] = []
+  const unknown: string[] = []
+  for (const path of [tls?.cert, tls?.ca].filter((each) => each !== undefined)) {
+    const endMs = expiryOf(await readFile(path, 'utf8').catch(() => ''))
+    if (endMs === undefined) unknown.push(`${path} (clusters.${name}.tls) has no valid certificate.`)
+    else certificates.push(certificateSeen(path, endMs))
+  }
+  return { certificates, unknown }
+}

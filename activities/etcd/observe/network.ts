@@ -1,0 +1,65 @@
+import { isIP } from 'node:net'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { isLoopback } from '../../../dsl/util/address.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { attempt } from '../../common/failure.ts'
+import { type Port, probePorts } from '../../host/inspect/ports.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { partsOf } from '../client/way.ts'
+import type { NetworkPath, Observation } from './observation.ts'
+
+type Target = Port & { readonly to: string }
+
+/** Tests the peer URL of every member from every host, its own included: if only that one connects, a firewall blocks it. */
+export async function observeNetwork(
+  context: ActionContext,
+  cluster: Cluster,
+  { etcd, hosts }: Pick<Observation, 'etcd' | 'hosts'>,
+): Promise<{ readonly ways: readonly NetworkPath[]; readonly unknown: readonly string[] }> {
+  const targets = hosts
+    .filter(({ member }) => member !== '')
+    .flatMap(({ host: to, member, advertised }): Target[] => {
+      const { peerHost = '', peerUrls = [] } = etcd.byName[member] ?? {}
+      const { address, peerPort: port } = layoutOn(cluster, to)
+      // A member that is being moved has the URL of another host, and a single one may have etcd's default.
+      const used = (peerUrls.length === 0 ? advertised : ['', to].includes(peerHost) ? peerUrls : [])
+        .filter((url) => URL.canParse(url))
+        .map(partsOf)
+        .filter((url) => url.address === address || !isLoopback(url.address))
+      return (used.length > 0 ? used : [{ address, port }]).map((url) => ({
+        to,
+        address: url.address,
+        port: url.port,
+      }))
+    })
+  const sources = hosts.filter(({ reachable, leftOut }) => reachable && !leftOut)
+  const all = await Promise.all(
+    sources.map(({ host }) => attempt(() => testFrom(context.host(host), targets))),
+  )
+  return {
+    ways: all.flatMap((one) => ('value' in one ? one.value : [])),
+    unknown: all.flatMap((one, at) =>
+      'why' in one ? `The network of ${sources[at]?.host}: ${one.why}` : [],
+    ),
+  }
+}
+
+async function testFrom(host: RemoteHost, targets: readonly Target[]): Promise<readonly NetworkPath[]> {
+  const states = await probePorts(host, targets)
+  const tested = targets.map((target, at) => ({ ...target, state: states[at] ?? 'unknown' }))
+  const names = tested.filter(({ state, address }) => state === 'closed' && isIP(address) === 0)
+  const argv = ['sh', '-c', unresolvedScript, 'names', ...names.map(({ address }) => address)]
+  const unresolved = names.length === 0 ? [] : (await host.exec({ reads: true, argv })).stdout.split('\n')
+  return [...new Set(targets.map(({ to }) => to))].flatMap((to) => {
+    const urls = tested.filter((each) => each.to === to)
+    const best = urls.find(({ state }) => state === 'open') ?? urls[0]
+    if (!best) return []
+    const { address, state } = best
+    return { from: host.name, to, address, state, unresolved: unresolved.includes(address) }
+  })
+}
+
+/** Source: getent(1), which exits with 2 if the key is not found. */
+const unresolvedScript =
+  'for name; do getent hosts "$name" >/dev/null 2>&1; [ $? != 2 ] || echo "$name"; done'

@@ -1,0 +1,196 @@
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { bracketed, isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { attempt } from '../../common/failure.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { podKeepsDataInPlace } from '../config/pod-data.ts'
+import type { Inspection } from '../inspect/inspection.ts'
+import { checkOnlyInstance } from '../service/never-on-both.ts'
+import { checkNextStart } from '../service/next-start.ts'
+import { findingText, type StartFinding } from '../service/start-finding.ts'
+import { logApart, logOf } from '../../host/files/names.ts'
+import { findUnbindable } from '../../host/inspect/bindable.ts'
+import { readOwner } from '../managers/owner.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { typed } from '../../host/ssh/quote.ts'
+import { examineEnd } from './last-exit.ts'
+import type { ObservedHost, Obstacle } from './observation.ts'
+
+/**
+ * Finds what will break the next start of the member on a host. For a member that does not answer, also finds out whether
+ * it is in a crash loop, and whether the cause in its log is still there: a repair does not change the log.
+ */
+export async function examineStart(
+  context: ActionContext,
+  cluster: Cluster,
+  before: ObservedHost,
+  etcd: Inspection,
+): Promise<ObservedHost> {
+  if (!before.reachable || before.member === '') return before
+  const [host, layout] = [context.host(before.host), layoutOn(cluster, before.host)]
+  const isSilent = etcd.byName[before.member]?.reachable !== true
+  const examined = await attempt(async (): Promise<ObservedHost> => {
+    const [seen, findings, podData] = await Promise.all([
+      isSilent ? examineEnd(host, layout, before, context.signal) : before,
+      checkNextStart(context, { cluster: cluster.name, host: before.host }),
+      podKeepsDataInPlace(host, layout),
+    ])
+    const [present, stale, ofFindings] = await Promise.all([
+      isSilent && seen.service !== 'running' ? presentCauses(host, layout, seen, findings) : [],
+      isSilent && seen.service !== 'running' && etcd.quorumLives === 'yes' && seen.memberId !== ''
+        ? staleData(context, cluster.name, before.host)
+        : [],
+      Promise.all(findings.filter(isObstacle).map((finding) => obstacleOf(host, finding))),
+    ])
+    const obstacles = [
+      ...present,
+      ...stale,
+      ...(podData.is === 'no' ? [breaking('other-data', podData.why)] : []),
+      ...ofFindings.filter(({ kind }) => !present.some((each) => each.kind === kind)),
+    ]
+    const unknown = [
+      ...before.unknown,
+      ...findings.filter(({ severity }) => severity === 'unknown').map(findingText),
+      ...(podData.is === 'unknown' ? [podData.why] : []),
+    ]
+    const isWhole = podData.is !== 'unknown' && findings.every(({ kind }) => kind !== 'unread')
+    const newAddress = present.some(({ kind }) => kind === 'address') && (await findNewAddress(host, seen))
+    return { ...seen, obstacles, unknown, examined: isWhole, ...(newAddress && { newAddress }) }
+  })
+  if ('value' in examined) return examined.value
+  return { ...before, unknown: [...before.unknown, `The next start on ${before.host}: ${examined.why}`] }
+}
+
+/** The survey has its own fields for the fence. */
+const isObstacle = ({ kind, severity }: StartFinding): boolean => kind !== 'fence' && severity !== 'unknown'
+
+const breaking = (kind: string, text: string, script = ''): Obstacle => ({ kind, breaks: true, text, script })
+
+/** Asks the guard of `service.start`, so that a start that it refuses is not advised. */
+async function staleData(
+  context: ActionContext,
+  cluster: string,
+  host: string,
+): Promise<readonly Obstacle[]> {
+  const allowed = await attempt(() => checkOnlyInstance(context, { cluster, host }))
+  return 'value' in allowed && allowed.value.is === 'no' && allowed.value.code === 'stale-data'
+    ? [breaking('stale-data', `etcd must not be started on ${host}, because ${allowed.value.why}`)]
+    : []
+}
+
+async function obstacleOf(host: RemoteHost, finding: StartFinding): Promise<Obstacle> {
+  const { kind, severity, setting } = finding
+  const script = kind === 'force-new-cluster' && setting ? await lineRemoval(host, setting.where) : ''
+  return { kind, breaks: severity === 'breaks', text: findingText(finding), script }
+}
+
+/** Returns the command that deletes force-new-cluster from a file, or "" if it does not have a line of its own there. */
+async function lineRemoval(host: RemoteHost, path: string): Promise<string> {
+  const starts = ['ETCD_FORCE_NEW_CLUSTER=', 'export ETCD_FORCE_NEW_CLUSTER=', 'force-new-cluster: ']
+  const argv = ['grep', '-E', `^(${starts.join('|')})["']?[[:alnum:]]+["']?$`, '--', path]
+  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
+  const start = starts.find((each) => stdout.startsWith(each))
+  return start === undefined ? '' : typed(['sed', '-i.before', `/^${start}/d`, path])
+}
+
+/** Looks for the causes of a failed start that the host itself shows. */
+async function presentCauses(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  { service, lastStart }: ObservedHost,
+  findings: readonly StartFinding[],
+): Promise<readonly Obstacle[]> {
+  const isDenied =
+    lastStart.cause === 'permissionDenied' || findings.some(({ kind }) => kind === 'permission')
+  const all = await Promise.all([
+    diskObstacles(host, layout),
+    isDenied ? foreignFiles(host, layout) : [],
+    service === 'stopped' || lastStart.cause === 'addressInUse' ? takenPorts(host, layout) : [],
+    lastStart.cause === 'addressMissing' ? missingAddress(host, layout, lastStart.line) : [],
+  ])
+  return all.flat()
+}
+
+const directoriesOf = (layout: EtcdLayout): readonly string[] =>
+  [layout.dataDir, logApart(layout)].filter((path) => path !== undefined)
+
+async function diskObstacles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
+  const argv = ['sh', '-c', diskScript, 'disk', ...directoriesOf(layout)]
+  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
+  return stdout.split('\n').flatMap((line) => {
+    const [, what, path] = /^(read-only|inodes) (.*)$/.exec(line) ?? []
+    if (what === undefined) return []
+    return what === 'inodes'
+      ? [breaking('room', `The disk of ${path} on ${host.name} has no free inodes. Delete files there.`)]
+      : [breaking('permission', `${path} on ${host.name} is read-only. Check its disk and its mount.`)]
+  })
+}
+
+/** Some file systems report no inodes at all. */
+const diskScript = String.raw`
+for path; do
+  [ -d "$path" ] || continue
+  [ -w "$path" ] || echo "read-only $path"
+  [ "$(df -Pi "$path" 2>/dev/null | awk 'NR == 2 && $2 > 0 { print $4 }')" != 0 ] || echo "inodes $path"
+done
+`
+
+/** Finds files that etcd's user does not own or may not write, as after a restore or a start by root. */
+async function foreignFiles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
+  const owner = await readOwner(host, layout)
+  const [user = ''] = owner.split(':')
+  if (user === '') return []
+  // A slash makes find and chown follow a link.
+  const paths = directoriesOf(layout).map((path) => `${path}/`)
+  const argv = ['sh', '-c', foreignScript, 'owner', user, layout.dataDir, logOf(layout)]
+  const found = (await host.exec({ reads: true, argv, privileged: true })).stdout.trim()
+  if (found === '') return []
+  const text = `etcd runs as ${user} on ${host.name}, and that user does not own ${found} or may not use it. Give the data to that user.`
+  const script = `${typed(['chown', '-R', owner, ...paths])} && ${typed(['chmod', '-R', 'u+rwX', ...paths])}`
+  return [breaking('permission', text, script)]
+}
+
+/** Arguments: user, data directory, log. The directory may be a home with files that etcd does not use. */
+const foreignScript = String.raw`
+user=$1 data=$2 log=$3
+set -- \( ! -user "$user" -o ! -perm -600 -o -type d ! -perm -700 \) -print
+{
+  find "$data/" -prune "$@"
+  find "$data/member/" "$log/" \( -name lost+found -o -name '.quorate*' \) -prune -o "$@"
+} 2>/dev/null | head -n 1
+`
+
+async function takenPorts(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
+  const ports = [layout.clientPort, layout.peerPort].map((port) => ({ address: layout.address, port }))
+  const states = await probePorts(host, ports)
+  const taken = ports.filter((_, at) => states[at] === 'open').map(({ port }) => port)
+  const text = `Another process listens on port ${taken.join(' and ')} of ${host.name}, such as an etcd that was started by hand. Find it with ss -ltnp, and end it.`
+  return taken.length === 0 ? [] : [breaking('port', text)]
+}
+
+/** Tries the address that the log names. If nothing is wrong with it now, etcd has started before the network. */
+async function missingAddress(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  line: string,
+): Promise<readonly Obstacle[]> {
+  const address = listenedOn(line) ?? `${bracketed(layout.address)}:${layout.peerPort}`
+  const [failed] = await findUnbindable(host, layout.binDir, [address])
+  const text = `${host.name} still cannot listen on ${address}. Give it that address, or correct the listen URLs. If it has a new address for good, use etcd-readdress.`
+  return failed === undefined || failed.why.includes('already in use') ? [] : [breaking('address', text)]
+}
+
+/** Go's net package writes "listen tcp ADDRESS:PORT: bind: …". */
+const listenedOn = (line: string): string | undefined => /listen tcp (\S+:\d+):/.exec(line)?.[1]
+
+/** Returns the address at which SSH has reached a host that has lost the one of its etcd. Source: ssh(1), SSH_CONNECTION. */
+async function findNewAddress(
+  host: RemoteHost,
+  { lastStart }: ObservedHost,
+): Promise<ObservedHost['newAddress']> {
+  const { stdout } = await host.exec({ reads: true, argv: ['sh', '-c', 'echo "$SSH_CONNECTION"'] })
+  const address = stdout.split(' ')[2]
+  const former = listenedOn(lastStart.line)?.replace(/:\d+$/, '')
+  return address && former && !isLoopback(address) ? { address, former: withoutBrackets(former) } : undefined
+}

@@ -1,0 +1,35 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../engine/action/action.ts'
+import { attempt } from '../../common/failure.ts'
+import { layoutOn } from '../client/look-up.ts'
+import { readServiceState } from '../managers/manager.ts'
+import type { ObservedHost } from './observation.ts'
+
+const longestPauseMs = 15_000
+
+/**
+ * Returns true if a service manager has restarted a sound etcd during a survey, and waits for that start. Without a quorum
+ * etcd never reports that it is ready, so systemd ends it every 90 s, and installers let it start again after up to 10 s.
+ * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
+ */
+export async function awaitRestarts(
+  context: ActionContext,
+  cluster: Cluster,
+  hosts: readonly ObservedHost[],
+): Promise<boolean> {
+  const sound = hosts.filter(
+    ({ service, lastStart }) => ['running', 'restarting'].includes(service) && lastStart.remedy === 'start',
+  )
+  const restarted = sound.map(async ({ host, service }) => {
+    const pauses = async () => {
+      const state = await attempt(() => readServiceState(context.host(host), layoutOn(cluster, host)))
+      return 'value' in state && state.value === 'restarting'
+    }
+    if (!(await pauses())) return service === 'restarting'
+    const untilMs = Date.now() + longestPauseMs
+    while (Date.now() < untilMs && (await pauses())) await sleep(500, undefined, { signal: context.signal })
+    return true
+  })
+  return (await Promise.all(restarted)).includes(true)
+}

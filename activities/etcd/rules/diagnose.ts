@@ -1,0 +1,84 @@
+import { byPerson, explain, type Found, found, type Setting } from '../messages/explain.ts'
+import type { Finding } from '../messages/finding.ts'
+import { run } from '../messages/remedies.ts'
+import type { Observation } from '../observe/observation.ts'
+import { judgeDisks, judgeHosts, judgeNextStart } from './hosts.ts'
+import { judgeEnded } from './member-down.ts'
+import { judgeClosed, judgeMembers } from './members.ts'
+import { judgeSpace } from './quota.ts'
+import { decideRecovery, judgeSplit } from './recovery.ts'
+import { confirming } from './replacement.ts'
+import { hasEnded } from './standing.ts'
+import { judgeSize, judgeVersions } from './versions.ts'
+
+/** Applies all rules to an observation. Returns the findings in the order in which to act on them. Pure. */
+export function diagnose(seen: Observation, sshLine?: Setting['sshLine']): readonly Finding[] {
+  const rules = seen.etcd.split
+    ? () => [judgeSplit(seen)]
+    : seen.quorum.lost === 'no'
+      ? withQuorum
+      : withoutQuorum
+  const all = rules(seen).map((one) => explain(one, settingOf(seen, sshLine)))
+  const urgent = all.filter(({ severity }) => severity === 'urgent')
+  // Runbooks refuse a cluster with problems, so one that no rule explains must not pass for health.
+  const unexplained = (urgent.length > 0 ? [] : seen.etcd.findings).map((one): Finding => ({
+    ...one,
+    severity: seen.etcd.healthy ? 'upkeep' : 'urgent',
+    remedy: byPerson,
+  }))
+  return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep')]
+}
+
+function withQuorum(seen: Observation): readonly Found[] {
+  const nextStart = seen.hosts.flatMap(judgeNextStart)
+  const hasScript = ({ remedies }: Found): boolean => remedies.some((remedy) => 'script' in remedy)
+  const { stopped: hosts } = seen.controlPlane
+  const restart = run('kubernetes-restore', confirming(seen.hosts))
+  return [
+    ...judgeDisks(seen),
+    ...nextStart.filter(hasScript),
+    ...judgeClosed(seen),
+    ...judgeMembers(seen),
+    ...(hosts.length > 0 ? [found('control-plane-stopped', { hosts }, restart)] : []),
+    ...nextStart.filter((one) => !hasScript(one)),
+    ...judgeHosts(seen),
+    ...judgeSpace(seen),
+    ...judgeVersions(seen),
+    ...judgeSize(seen),
+  ]
+}
+
+function withoutQuorum(seen: Observation): readonly Found[] {
+  const { finding } = decideRecovery(seen)
+  const isOther = ({ code }: Found) =>
+    code !== 'certificates-expire' || finding.code !== 'quorum-certificates-expired'
+  const ended = seen.hosts.filter(
+    (host) => host.member !== '' && hasEnded(host) && host.host !== finding.evidence['host'],
+  )
+  return [
+    ...judgeDisks(seen),
+    finding,
+    ...ended.map((host) => judgeEnded(seen, host)),
+    ...seen.hosts.flatMap(judgeNextStart),
+    ...judgeHosts(seen).filter(isOther),
+  ]
+}
+
+/** The facts about a host that come from the answers of the members, and not from the host. */
+const ofMembers: ReadonlySet<string> = new Set([
+  'why',
+  'reason',
+  'id',
+  'peerUrls',
+  'quorum',
+  'voters',
+  'answerMs',
+])
+
+export function settingOf({ cluster, at, hosts }: Observation, sshLine?: Setting['sshLine']): Setting {
+  const timeOf = (fact: string, name: string): string => {
+    const host = ofMembers.has(fact) ? undefined : hosts.find((each) => each.host === name)
+    return (fact === 'log' || fact === 'exit' ? host?.lastStart.at : '') || (host?.at ?? at)
+  }
+  return { cluster, timeOf, ...(sshLine && { sshLine }) }
+}

@@ -1,0 +1,112 @@
+import type { MemberView } from '../inspect/inspection.ts'
+import { type Found, found } from '../messages/explain.ts'
+import type { Ended } from '../messages/members.ts'
+import { afterRepair, ifRepairFails, type Proposal, run } from '../messages/remedies.ts'
+import type { Observation, ObservedHost } from '../observe/observation.ts'
+import { replacements } from './replacement.ts'
+import { blockers, hasEnded, isFull, obstacleOf, standingOf } from './standing.ts'
+
+/** Judges a voter that does not answer, while the quorum lives. */
+export function judgeSilent(seen: Observation, view: MemberView, host: ObservedHost): Found {
+  const on = { member: view.name, host: host.host }
+  const from = (state: string) =>
+    seen.ways
+      .filter((way) => way.to === host.host && way.from !== way.to && way.state === state)
+      .map((way) => way.from)
+  const [openFrom, closedFrom] = [from('open'), from('closed')]
+  const replace = replacements(seen, host)
+  if (!host.reachable && openFrom.length > 0) return found('member-cut-off', { ...on, openFrom })
+  if (!host.reachable) {
+    const remedies = closedFrom.length > 0 ? replace : replace.map(ifRepairFails)
+    return found('member-host-unreachable', { ...on, ssh: host.why, closedFrom }, ...remedies)
+  }
+  const log = host.lastStart.line === '' ? undefined : host.lastStart.text
+  if (host.memberId !== '' && host.memberId !== view.id)
+    return found(
+      'member-data-foreign',
+      { ...on, id: host.memberId, expected: view.id, detail: log },
+      ...replace,
+    )
+  if (hasEnded(host)) return judgeEnded(seen, host)
+  const fault = seen.running.find((each) => each.host === host.host)?.cause
+  if (fault) return found('member-process-fault', { ...on, fault })
+  const silent = {
+    ...on,
+    service: host.service,
+    detail: [log, troubleOf(seen, host)].join(' ').trim() || undefined,
+  }
+  if (view.serves === 'unknown' && openFrom.length > 0)
+    return found('member-serving-unknown', { ...silent, why: view.why, openFrom }, ...renewal(host))
+  return found('member-hangs', silent, ...replace.map(ifRepairFails))
+}
+
+/** Returns what is known to be wrong with an etcd that runs, or else the warnings in its log. */
+export function troubleOf({ running }: Observation, host: ObservedHost): string | undefined {
+  const { cause, warnings } = running.find((each) => each.host === host.host) ?? {}
+  const certificates = host.obstacles.filter(({ kind }) => kind === 'certificate').map(({ text }) => text)
+  return [cause, ...certificates].join(' ').trim() || warnings || undefined
+}
+
+export const renewCertificates = afterRepair(run('etcd-renew-certificates', { certificates: 'DIRECTORY' }))
+
+export const renewal = (...hosts: readonly ObservedHost[]): readonly Proposal[] =>
+  hosts.some((host) => obstacleOf(host, 'certificate')?.breaks) ? [renewCertificates] : []
+
+/** Judges a member whose etcd has ended. Without a quorum, only the remedies on its host apply. */
+export function judgeEnded(seen: Observation, host: ObservedHost): Found {
+  const { member, service, lastStart, fenced, fencedBy } = host
+  const ended: Ended = { member, host: host.host, service, exit: lastStart.cause, log: lastStart.text }
+  const standing = standingOf(host)
+  const replace = replacements(seen, host)
+  const stale = obstacleOf(host, 'stale-data')
+  if (standing === 'empty') return found('member-data-missing', ended, ...replace)
+  if (standing === 'damaged' || standing === 'failed') return found('member-data-damaged', ended, ...replace)
+  if (standing === 'unknown') return found('member-unexamined', { ...ended, error: whyUnknown(host) })
+  if (stale) return found('member-data-stale', { ...ended, newer: stale.text }, ...replace)
+  const hasQuorum = seen.quorum.lost === 'no'
+  const start = hasQuorum
+    ? [run('etcd-start-members', { members: member, ...(fenced && { liftFence: 'true' }) })]
+    : []
+  const later = start.map(afterRepair)
+  if (standing === 'repair') return judgeRepair(seen, host, ended, later)
+  // service.start refuses while a host may hide a copy of the member's data.
+  const unreachable = seen.hosts
+    .filter(
+      (each) => hasQuorum && !each.reachable && !each.leftOut && !seen.etcd.byName[each.member]?.reachable,
+    )
+    .map((each) => each.host)
+  if (unreachable.length > 0) return found('member-copy-unknown', { ...ended, unreachable }, ...later)
+  if (fenced && fencedBy === '') return found('member-fenced', ended, ...later)
+  return found('member-stopped', { ...ended, fencedBy }, ...start)
+}
+
+export const whyUnknown = ({ dataError, unknown }: ObservedHost): string => dataError || unknown.join(' ')
+
+function judgeRepair(
+  { etcd }: Observation,
+  host: ObservedHost,
+  ended: Ended,
+  start: readonly Proposal[],
+): Found {
+  const { lastStart, version: installed, newAddress } = host
+  if (isFull(host)) return found('member-disk-full', { ...ended, freeBytes: host.freeBytes })
+  if (newAddress) {
+    const addresses = `${host.host}=${newAddress.address}`
+    return found('member-address-changed', { ...ended, ...newAddress }, run('etcd-readdress', { addresses }))
+  }
+  const all = blockers(host)
+  const curable = all.find(({ script }) => script !== '')
+  if (curable)
+    return found('member-start-blocked', { ...ended, obstacles: curable.text }, { script: curable.script })
+  if (all.length > 0)
+    return found(
+      'member-start-blocked',
+      { ...ended, obstacles: all.map(({ text }) => text).join(' ') },
+      ...renewal(host),
+    )
+  if (lastStart.cause === 'v2Content') return found('member-v2-data', ended, ...start)
+  const expected = etcd.newestVersion
+  if (lastStart.cause === 'wrongVersion' && installed !== '' && ![installed, ''].includes(expected))
+    return found('member-wrong-version', { ...ended, installed, expected }, ...start)
+  return found('member-start-fails', ended, ...start)
+}

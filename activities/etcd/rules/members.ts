@@ -1,0 +1,137 @@
+import { hasAlarm, type MemberView } from '../inspect/inspection.ts'
+import { type Found, found } from '../messages/explain.ts'
+import { afterRepair, run } from '../messages/remedies.ts'
+import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
+import { judgeSilent, renewal, troubleOf } from './member-down.ts'
+import { removal, replacements } from './replacement.ts'
+import { clusterOn, obstacleOf } from './standing.ts'
+
+/**
+ * Judges the members of a cluster with a quorum. The order is one in which each remedy is accepted: a member that can come
+ * back does so first, and the membership is in order before a member is replaced.
+ */
+export function judgeMembers(seen: Observation): readonly Found[] {
+  const { etcd, moves, hosts } = seen
+  // Without the member list, a missing ID means nothing.
+  if (etcd.members.every(({ id }) => id === '')) return []
+  const settled = etcd.members.filter(({ name }) => !moves.some(({ member }) => member === name))
+  const voters = settled.flatMap((view) => {
+    const host = hosts.find((each) => each.host === view.host)
+    return host && view.id !== '' && !view.isLearner ? [{ view, host }] : []
+  })
+  const silent = voters.flatMap(({ view, host }) => (view.reachable ? [] : judgeSilent(seen, view, host)))
+  const answering = voters.flatMap(({ view, host }) =>
+    view.reachable ? judgeAnswering(seen, view, host) : [],
+  )
+  const noMargin =
+    etcd.margin === 0 && silent.some(({ remedies }) => remedies.some((one) => 'runbook' in one))
+  return [
+    ...moves.map((move) => judgeMove(seen, move)),
+    ...silent.filter((one) => effortOf(one) === 'restart'),
+    ...settled.flatMap((view) => judgeMembership(seen, view) ?? []),
+    ...answering.filter((one) => effortOf(one) === 'replace'),
+    ...judgeData(seen),
+    ...silent.filter((one) => effortOf(one) === 'replace'),
+    ...silent.filter((one) => effortOf(one) === 'person'),
+    ...(noMargin ? [found('no-failure-tolerance', { quorum: etcd.quorum, voters: etcd.voters })] : []),
+    ...answering.filter((one) => effortOf(one) !== 'replace'),
+  ]
+}
+
+function effortOf({ remedies: [first] }: Found): 'restart' | 'replace' | 'person' {
+  if (first === undefined || 'script' in first) return first ? 'restart' : 'person'
+  return first.when ? 'person' : first.discards ? 'replace' : 'restart'
+}
+
+function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost): Found | readonly [] {
+  const { name: member, why, reason } = view
+  const on = { member, host: host.host }
+  const replace = replacements(seen, host)
+  const { raised, differing } = seen.etcd
+  if (
+    differing.includes(member) ||
+    raised.some((alarm) => alarm.kind === 'CORRUPT' && alarm.member === member)
+  )
+    return found('member-corrupt', { ...on, reason, why }, ...replace)
+  if (view.stray) return found('member-diverged', { ...on, why }, ...replace)
+  if (obstacleOf(host, 'log-deleted')) return found('member-wal-deleted', on, ...replace)
+  return view.healthy ? [] : found('member-unhealthy', { ...on, reason, why, detail: troubleOf(seen, host) })
+}
+
+/** No member can join or return while the others accept no connection, so this comes before all other members. */
+export const judgeClosed = (seen: Observation): readonly Found[] =>
+  seen.hosts.flatMap((host) => {
+    const error = seen.running.find((each) => each.host === host.host)?.closed
+    const evidence = { member: host.member, host: host.host, detail: troubleOf(seen, host) }
+    return error ? found('member-refuses-connections', { ...evidence, error }, ...renewal(host)) : []
+  })
+
+function judgeData({ etcd }: Observation): readonly Found[] {
+  const isUndecided = etcd.comparable && !etcd.agree && etcd.differing.length === 0
+  const hashes = etcd.members.filter(({ hash }) => hash !== '').map(({ name, hash }) => `${name} has ${hash}`)
+  const isBlamed = hasAlarm({ raised: etcd.raised.filter(({ member }) => member !== '') }, 'CORRUPT')
+  if (isUndecided && !isBlamed) return [found('data-undecided', { hashes })]
+  return etcd.raised.flatMap(({ kind, member }, at) =>
+    kind === 'CORRUPT' && member === ''
+      ? found('alarm-left', { alarm: etcd.alarms[at] ?? kind }, run('etcd-maintenance'))
+      : [],
+  )
+}
+
+function judgeMove(seen: Observation, { member, from, to: host, way, why }: SurveyedMove): Found {
+  const remedies = { unknown: [], remove: removal(seen, member, []) }
+  const all = way === 'unknown' || way === 'remove' ? remedies[way] : [run('etcd-finish-move', { member })]
+  return found('move-interrupted', { member, from, host, way, why }, ...all)
+}
+
+/** Judges a difference between membership and inventory, or a member that has not finished joining. */
+function judgeMembership(seen: Observation, view: MemberView): Found | undefined {
+  const { name: member, id, host, peerHost, peerUrls, isLearner, reachable } = view
+  const on = (wanted: string) => seen.hosts.find((each) => each.host === wanted)
+  const finishJoin = run('etcd-finish-join', { member: id })
+  if (!view.started) {
+    const there = on(peerHost) ?? seen.hosts.find((each) => each.lastStart.cause === 'unmatchedMembership')
+    const detail = there?.lastStart.line ? there.lastStart.text : undefined
+    const hasTried = detail !== undefined || there?.data === 'there'
+    const state = hasTried && there?.joinsAs === 'new' ? there.joinsAs : undefined
+    return found('member-never-started', { id, peerUrls, host: there?.host, detail, state }, finishJoin)
+  }
+  if (id === '') return judgeRemoved(seen, view, on(host))
+  if (isLearner) {
+    const runs = reachable || on(peerHost)?.service === 'running'
+    const drop = run('etcd-finish-join', { member: id, drop: 'true' })
+    const isStopped = !runs && on(peerHost)?.service !== 'unknown'
+    return found(
+      'learner-not-promoted',
+      { member, host: peerHost, id, runs },
+      runs || !isStopped ? finishJoin : drop,
+      drop,
+    )
+  }
+  if (host === '')
+    return found(
+      'inventory-lacks-member',
+      { member, host: peerHost, id },
+      peerHost ? finishJoin : afterRepair(finishJoin),
+    )
+  return peerHost === host ? undefined : found('member-on-other-host', { member, host, peerHost, peerUrls })
+}
+
+function judgeRemoved(
+  seen: Observation,
+  { name: member, host, reachable }: MemberView,
+  own?: ObservedHost,
+): Found {
+  const { etcd } = seen
+  const dataOf = own ? clusterOn(own) : ''
+  const clusterId = dataOf === '' || dataOf === etcd.clusterId ? undefined : dataOf
+  if (reachable && clusterId) return found('member-of-other-cluster', { member, host, clusterId })
+  const gone = etcd.members.filter(({ id }) => id === '').length
+  const evidence = { member, host, clusterId, removed: gone > etcd.voters ? gone : undefined }
+  // An etcd that answers may be another cluster's, unless its ID is known.
+  return found(
+    'member-removed',
+    evidence,
+    ...(reachable && dataOf === '' ? [] : removal(seen, member, own ? [own] : [])),
+  )
+}

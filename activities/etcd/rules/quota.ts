@@ -1,0 +1,84 @@
+import { bytesText } from '../../../dsl/util/duration.ts'
+import { isNearQuota, reclaimableBytes } from '../inspect/fragmentation.ts'
+import { type Found, found, upkeep } from '../messages/explain.ts'
+import { afterRepair, run } from '../messages/remedies.ts'
+import type { Observation } from '../observe/observation.ts'
+
+/** Judges full or fragmented databases, and their quotas. */
+export function judgeSpace(seen: Observation): readonly Found[] {
+  const rooms = seen.databases.map((database) => {
+    const { host = '', freeBytes = -1 } = seen.hosts.find(({ member }) => member === database.member) ?? {}
+    return { ...database, host, ...(freeBytes >= 0 && { freeBytes }) }
+  })
+  return [...judgeUse(seen), ...judgeQuotas(rooms)]
+}
+
+/** The remedy has to bring every database below the mark at which it is near its quota. */
+function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): readonly Found[] {
+  // The default keeps so many revisions that it may free nothing.
+  const inUse = databases.filter(({ inUseBytes, quotaBytes }) =>
+    isNearQuota({ sizeBytes: inUseBytes, quotaBytes }),
+  )
+  const keep = inUse.length > 0 ? { keep: '0' } : {}
+  const alarms = etcd.alarms.filter((_, at) => etcd.raised[at]?.kind === 'NOSPACE')
+  if (alarms.length > 0) {
+    // `etcd.alarm.disarm` refuses above 90 % of the quota.
+    const compacted = isCompacted && inUse.some(({ inUseBytes, quotaBytes }) => inUseBytes > 0.9 * quotaBytes)
+    const remedy = run('etcd-maintenance', keep)
+    return [found('database-full', { cluster, alarms, compacted }, compacted ? afterRepair(remedy) : remedy)]
+  }
+  const near = databases.find(isNearQuota)
+  if (near && !(isCompacted && inUse.length > 0)) {
+    const use = { member: near.member, bytes: near.sizeBytes, quotaBytes: near.quotaBytes }
+    return [upkeep(found('database-near-quota', use, run('etcd-maintenance', { ...keep, members: 'all' })))]
+  }
+  const unused = databases
+    .filter(({ worth }) => worth)
+    .map((each) => `${each.member}: ${bytesText(reclaimableBytes(each))} of ${bytesText(each.sizeBytes)}`)
+  return unused.length === 0
+    ? []
+    : [upkeep(found('database-fragmented', { unused }, run('etcd-maintenance')))]
+}
+
+/** A member's database and its free space. */
+export interface Room {
+  readonly member: string
+  readonly host: string
+  readonly sizeBytes: number
+  readonly inUseBytes: number
+  /** 0 if unknown. */
+  readonly quotaBytes: number
+  /** Free space on its disk; missing if unknown. */
+  readonly freeBytes?: number
+}
+
+const largestBytes = 8 * 2 ** 30
+
+const setQuota = (bytes: number) => run('etcd-reconfigure', { settings: `quota-backend-bytes=${bytes}` })
+
+/** Source: etcd, "System limits" and "Space quota". */
+export function judgeQuotas(rooms: readonly Room[]): readonly Found[] {
+  const known = rooms.filter(({ quotaBytes }) => quotaBytes > 0)
+  const sizes = new Set(known.map(({ quotaBytes }) => quotaBytes))
+  const quotas = known.map(({ member, quotaBytes }) => `${member} ${bytesText(quotaBytes)}`)
+  const tight = known
+    .filter(({ inUseBytes, quotaBytes }) => inUseBytes >= 0.7 * quotaBytes)
+    .toSorted((a, b) => b.inUseBytes / b.quotaBytes - a.inUseBytes / a.quotaBytes)
+  return [
+    ...(sizes.size > 1 ? [found('quotas-differ', { quotas }, setQuota(Math.max(...sizes)))] : []),
+    ...tight.slice(0, 1).map(({ member, inUseBytes: bytes, quotaBytes }) => {
+      const advised = quotaBytes < largestBytes ? [Math.min(largestBytes, 2 * quotaBytes)] : []
+      return found(
+        'quota-too-small',
+        { member, bytes, quotaBytes, advisedBytes: advised[0] },
+        ...advised.map(setQuota),
+      )
+    }),
+    ...known.flatMap(({ member, host, sizeBytes, quotaBytes, freeBytes = Infinity }) => {
+      const growthBytes = quotaBytes - sizeBytes
+      return freeBytes < growthBytes
+        ? found('quota-exceeds-disk', { host, member, freeBytes, growthBytes })
+        : []
+    }),
+  ].map((one) => upkeep(one))
+}

@@ -1,0 +1,141 @@
+import { type Found, found, messageOf } from '../messages/explain.ts'
+import type { Lost } from '../messages/quorum.ts'
+import { afterRepair, ifRepairFails, run, type RunProposal } from '../messages/remedies.ts'
+import { setAsideByRestore } from '../observe/moves.ts'
+import type { Observation, ObservedHost } from '../observe/observation.ts'
+import { judgeEnded, renewal, renewCertificates, troubleOf, whyUnknown } from './member-down.ts'
+import { confirming } from './replacement.ts'
+import { clusterOn, type HostStanding, standingOf } from './standing.ts'
+
+export interface RecoveryDecision {
+  readonly finding: Found
+  /** `none`: something else has to happen first, or nothing is known. */
+  readonly way: 'start' | 'restore' | 'none'
+}
+
+const names = (hosts: readonly ObservedHost[]): readonly string[] => hosts.map(({ host }) => host)
+
+/** Returns the cluster ID of most hosts; "" without data. `preferred` decides a tie. */
+export function commonClusterId(hosts: readonly ObservedHost[], preferred = ''): string {
+  const ids = hosts.map(clusterOn).filter(Boolean)
+  const votes = (id: string): number =>
+    ids.filter((other) => other === id).length + (id === preferred ? 0.5 : 0)
+  return ids.toSorted((a, b) => votes(b) - votes(a))[0] ?? ''
+}
+
+/** Returns the hosts of members with one of these standings. Data of another cluster counts for none. */
+export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: readonly HostStanding[]) {
+  const members = hosts.filter(({ member }) => member !== '')
+  const own = ['', commonClusterId(members)]
+  return members.filter((host) => own.includes(clusterOn(host)) && standings.includes(standingOf(host)))
+}
+
+/**
+ * Decides what helps a cluster whose quorum is lost or unknown. etcd-inspect, incidents and every recovery follow this one
+ * decision. It gives up data only if too few members can have any that is usable. Pure.
+ */
+export function decideRecovery(seen: Observation): RecoveryDecision {
+  const { cluster, etcd, quorum: verdict } = seen
+  const { quorum, voters } = etcd
+  const lost: Lost = { cluster, quorum, voters, why: verdict.lost === 'yes' ? undefined : verdict.why }
+  const members = seen.hosts.filter(({ member }) => member !== '')
+  const able = hostsThat(seen, 'runs', 'startable', 'repair')
+  const none = (finding: Found): RecoveryDecision => ({ finding, way: 'none' })
+  if (etcd.split) return none(judgeSplit(seen))
+  const outside = able.length >= quorum ? judgeCommonCause(seen, able, lost) : undefined
+  if (outside) return none(outside)
+  if (!verdict.recoverable) {
+    const detail = members.flatMap((host) => troubleOf(seen, host) ?? []).join(' ')
+    return none(found('quorum-unknown', { ...lost, detail }, ...renewal(...members)))
+  }
+  const aside = setAsideByRestore(seen.hosts).map(({ host }) => host)
+  if (aside.length > 0)
+    return none(found('quorum-data-set-aside', { ...lost, hosts: aside }, run('etcd-put-back-data')))
+  if (able.length >= quorum) return decideStart(seen, lost)
+  const unknown = hostsThat(seen, 'unknown')
+  if (unknown.length > 0)
+    return none(
+      found('quorum-data-unknown', {
+        ...lost,
+        hosts: names(unknown),
+        error: unknown.map(whyUnknown).join(' '),
+      }),
+    )
+  return { way: 'restore', finding: judgeLoss(seen, able, lost) }
+}
+
+export function judgeSplit({ cluster, etcd, hosts }: Observation): Found {
+  const clusters = etcd.members
+    .filter(({ reachable }) => reachable)
+    .map(({ host, revision }) => {
+      const [id] = hosts.filter((each) => each.host === host).map(clusterOn)
+      return `${host} (cluster ${id || 'unknown'}, revision ${revision})`
+    })
+  return found('cluster-split', { cluster, clusters })
+}
+
+const hasExpired = ({ certificates }: ObservedHost): boolean => certificates.some(({ days }) => days < 0)
+
+/** Finds a cause that keeps so many members apart that the others are no quorum. */
+function judgeCommonCause(seen: Observation, able: readonly ObservedHost[], lost: Lost): Found | undefined {
+  const spare = able.length - lost.quorum
+  const expired = able.filter(hasExpired)
+  if (expired.length > spare)
+    return found('quorum-certificates-expired', { ...lost, hosts: names(expired) }, renewCertificates)
+  const moved = seen.readdressed.filter(({ host }) => names(able).includes(host))
+  if (moved.length <= spare) return undefined
+  const changes = moved.map(({ host, former, address }) => `${host} at ${former} instead of ${address}`)
+  const addresses = moved.map(({ host, address }) => `${host}=${address}`).join(',')
+  return found('quorum-addresses-changed', { ...lost, changes }, run('etcd-readdress', { addresses }))
+}
+
+/** Enough members have their data, so nothing has to be lost. */
+function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
+  const [running, stopped] = [hostsThat(seen, 'runs'), hostsThat(seen, 'startable')]
+  const [broken] = hostsThat(seen, 'repair')
+  const start = run('etcd-recover', confirming(seen.hosts))
+  if (broken && running.length + stopped.length < lost.quorum) {
+    const cause = judgeEnded(seen, broken)
+    const evidence = { ...lost, host: broken.host, cause: cause.code, detail: messageOf(cause) }
+    // A repair does not change the log, so the same cause would be found again.
+    const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
+    return { way: 'none', finding: found('quorum-needs-repair', evidence, ...cause.remedies, forced) }
+  }
+  if (stopped.length === 0) {
+    const detail = [...new Set(running.flatMap((host) => troubleOf(seen, host) ?? []))].join(' ')
+    const evidence = { ...lost, hosts: names(running), detail }
+    return { way: 'none', finding: found('quorum-members-disconnected', evidence, ...renewal(...running)) }
+  }
+  // A restore writes a log of term 1, and the first election raises it (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
+  const restored = stopped.filter(({ walEnd, copies }) => walEnd?.term === 1 && copies.length > 0)
+  const formerData = restored.map(
+    ({ host, copies }) => `${copies.map(({ path }) => path).join(' or ')} on ${host}`,
+  )
+  const finding =
+    restored.length === 0
+      ? found('quorum-members-stopped', { ...lost, hosts: names(stopped) }, start)
+      : found('quorum-restore-unfinished', { ...lost, hosts: names(restored), formerData }, start)
+  return { way: 'start', finding }
+}
+
+function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): Found {
+  // A control plane has to stop during a restore. It finds members that are only started again by itself.
+  const runbook = seen.controlPlane.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
+  const restore: RunProposal = { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }
+  const members = seen.hosts.filter(({ member }) => member !== '')
+  const unreachable = names(hostsThat(seen, 'unreachable'))
+  if (unreachable.length === members.length)
+    return found('cluster-unreachable', { cluster: lost.cluster, unreachable }, ifRepairFails(restore))
+  const failures = hostsThat(seen, 'damaged', 'failed').map(
+    ({ host, damage, lastStart }) => `On ${host}: ${damage || lastStart.text}`,
+  )
+  const evidence = {
+    ...lost,
+    usable: names(able),
+    empty: names(hostsThat(seen, 'empty')),
+    unreachable,
+    expired: names(members.filter(hasExpired)),
+    failures: failures.join(' '),
+  }
+  return found('quorum-data-lost', evidence, evidence.expired.length > 0 ? afterRepair(restore) : restore)
+}

@@ -1,0 +1,50 @@
+import { byPerson } from '../messages/explain.ts'
+import type { Finding, Remedy } from '../messages/finding.ts'
+
+/** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
+export type TryPlan = (remedy: Remedy) => Promise<string | undefined>
+
+/**
+ * Keeps of each finding the first remedy whose plan is accepted. If none is, the finding has no automatic remedy, and its
+ * evidence has the refusals. Upkeep waits while anything is urgent, so its runbooks are not planned then.
+ */
+export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): Promise<readonly Finding[]> {
+  const plans = new Map<string, ReturnType<TryPlan>>()
+  const isUrgent = findings.some(({ severity }) => severity === 'urgent')
+  const check = async (finding: Finding): Promise<Finding> => {
+    const remedies = [finding.remedy, ...finding.alternatives]
+    const without = (text: string): Finding => ({
+      ...finding,
+      remedy: { ...byPerson, text },
+      alternatives: [],
+    })
+    if (finding.remedy.kind !== 'run') return finding
+    if (isUrgent && finding.severity === 'upkeep') return without('Deal with the urgent findings first.')
+    const refusals: Finding['evidence'] = []
+    for (const [at, remedy] of remedies.entries()) {
+      const plan = remedy.kind === 'run' ? (plans.get(remedy.command) ?? tryPlan(remedy)) : undefined
+      if (plan) plans.set(remedy.command, plan)
+      const why = await plan
+      const evidence = [...finding.evidence, ...refusals]
+      if (why === undefined) {
+        const text = [...refusals.map(({ value }) => value), remedy.text].join(' ')
+        return {
+          ...finding,
+          evidence,
+          remedy: { ...remedy, text, ...(plan && { plan: 'accepted' }) },
+          alternatives: remedies.slice(at + 1),
+        }
+      }
+      refusals.push({
+        fact: 'refusal',
+        value: `${remedy.runbook} would be refused: ${why}`,
+        at: new Date().toISOString(),
+      })
+    }
+    const text = ['There is no automatic remedy now.', ...new Set(refusals.map(({ value }) => value))].join(
+      ' ',
+    )
+    return { ...without(text), evidence: [...finding.evidence, ...refusals] }
+  }
+  return Promise.all(findings.map(check))
+}

@@ -1,0 +1,66 @@
+import type { ObservedHost } from '../observe/observation.ts'
+import type { HostView } from '../restore/survey-view.ts'
+import { blockers, clusterOn, standingOf } from '../rules/standing.ts'
+
+/** Returns a host as `recover.survey` reports it. Pure. */
+export function hostViewOf(seen: ObservedHost): HostView {
+  const { host, member, reachable, service, data, owner, path, status, lastStart, leaderLostAt } = seen
+  const standing = standingOf(seen)
+  const fails = standing === 'damaged' || standing === 'failed' || standing === 'repair'
+  const said = status && {
+    revision: status.revision,
+    term: status.raftTerm,
+    index: status.raftIndex,
+    commit: status.raftIndex,
+  }
+  const obstacles = standing === 'repair' ? blockers(seen).map(({ text }) => text) : []
+  return {
+    host,
+    member,
+    reachable,
+    service,
+    data,
+    owner,
+    path,
+    leaderLostAt,
+    why: whyUnread(seen),
+    answers: status !== undefined,
+    open: seen.open === 'yes',
+    readable: seen.database !== undefined,
+    memberId: status?.memberId ?? seen.memberId,
+    clusterId: clusterOn(seen),
+    ...nothingRead,
+    ...said,
+    ...seen.walEnd,
+    ...seen.database,
+    etcdVersion: seen.version,
+    aside: seen.copies.map((copy) => copy.path),
+    lastEnd: fails
+      ? standing
+      : lastStart.cause === 'stopped' && data === 'there' && !status
+        ? 'stopped'
+        : 'unknown',
+    failure: fails ? [seen.damage || lastStart.text, ...obstacles].join(' ') : '',
+    certificatesEnded: seen.certificates.filter(({ days }) => days < 0).map((each) => each.path),
+  }
+}
+
+const nothingRead = { term: 0, index: 0, commit: 0, revision: 0, totalKey: 0, hash: '', dbSizeBytes: 0 }
+
+function whyUnread({
+  host,
+  path,
+  reachable,
+  why,
+  data,
+  status,
+  open,
+  dataError,
+  damage,
+}: ObservedHost): string {
+  if (!reachable) return `${host} cannot be reached: ${why}`
+  if (data === 'there' && status) return `etcd runs on ${host}.`
+  if (data === 'there' && open === 'yes')
+    return `etcd uses ${path} on ${host}: stop it there, so that the data can be read.`
+  return dataError || damage
+}

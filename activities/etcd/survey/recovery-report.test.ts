@@ -1,0 +1,231 @@
+import { expect, test } from '@jest/globals'
+import {
+  died,
+  down,
+  readable,
+  type Sample,
+  sampleSurvey,
+  silent,
+  wiped,
+} from '../../../test/support/samples/survey.ts'
+import { noBackup } from '../backup/view.ts'
+import { statusAnswer } from '../client/answers.ts'
+import type { ObservedHost } from '../observe/observation.ts'
+import type { RecoverySurvey } from '../restore/survey-view.ts'
+import { type Kept, reportRecovery } from './recovery-report.ts'
+
+type Host = Partial<ObservedHost>
+
+const backup = {
+  ...noBackup,
+  host: 'h9',
+  path: '/b/x.db',
+  clusterId: 'c1',
+  revision: 40,
+  takenAt: '2026-01-01T00:00:00Z',
+}
+
+/** The hosts are h1, h2, …, each with a member. */
+function judged(hosts: readonly Host[], kept: Partial<Kept> = {}, more: Sample = {}): RecoverySurvey {
+  const named = <Value>(prefix: string, of: (host: Host) => Value) =>
+    Object.fromEntries(hosts.map((host, at) => [`${prefix}${at + 1}`, of(host)]))
+  const sample = {
+    members: hosts.length,
+    spares: 0,
+    member: named('etcd-', () => down),
+    host: named('h', (host) => host),
+  }
+  const { newestBackup = backup } = kept
+  return reportRecovery(sampleSurvey({ ...sample, ...more }), {
+    newestBackup,
+    backups: [newestBackup],
+    unreadHosts: [],
+    differ: '',
+    unknown: [],
+    ...kept,
+  })
+}
+
+const zeros = Object.fromEntries(
+  ['dbSize', 'dbSizeInUse', 'dbSizeQuota', 'leader', 'raftAppliedIndex'].map((name) => [name, '0']),
+)
+
+/** etcd runs without a leader. 193 is the cluster c1. */
+const answering = (cluster = '193'): Host => ({
+  open: 'yes',
+  status: statusAnswer.parse({
+    ...zeros,
+    header: { cluster_id: cluster, member_id: '1', revision: '50' },
+    version: '',
+    storageVersion: '',
+    raftIndex: '100',
+    raftTerm: '2',
+    errors: [],
+    isLearner: false,
+  }),
+})
+
+const data = readable()
+const waiting: Host = { open: 'yes' }
+const failing = (error: string, times = 1): Host => ({ ...data, ...died(error, 'stopped', times) })
+const damaged = failing('walpb: crc mismatch')
+const three = (host: Host) => [host, host, host]
+
+test.each<[string, readonly Host[], RecoverySurvey['recommend'], string]>([
+  ['enough members have their data', [data, data, silent], 'start', 'quorum-members-stopped'],
+  ['one waits and one is stopped', [waiting, data, silent], 'start', 'quorum-members-stopped'],
+  ['one of three is left', [data, silent, silent], 'survivor', 'quorum-data-lost'],
+  ['the last one runs without a leader', [answering(), silent, silent], 'survivor', 'quorum-data-lost'],
+  ['the last one waits for a quorum', [waiting, silent, silent], 'survivor', 'quorum-data-lost'],
+  [
+    'the backup is newer than the last one',
+    [readable({ revision: 30 }), silent, silent],
+    'snapshot',
+    'quorum-data-lost',
+  ],
+  ['two are damaged', [answering(), damaged, damaged], 'survivor', 'quorum-data-lost'],
+  ['all are damaged', three(damaged), 'snapshot', 'quorum-data-lost'],
+  [
+    'etcdutl rejects two databases',
+    [data, ...three({ service: 'stopped', damage: 'No.' }).slice(1)],
+    'survivor',
+    'quorum-data-lost',
+  ],
+  ['only a backup is left', three(silent), 'snapshot', 'cluster-unreachable'],
+  ['all run without a leader', three(answering()), 'none', 'quorum-members-disconnected'],
+  ['all run and none answers', three(waiting), 'none', 'quorum-members-disconnected'],
+  [
+    'two need a repair',
+    [data, failing('failed to verify flags'), failing('odd', 2)],
+    'none',
+    'quorum-needs-repair',
+  ],
+  [
+    'a database could not be copied',
+    [{ service: 'stopped', dataError: 'No room.' }, silent, silent],
+    'none',
+    'quorum-data-unknown',
+  ],
+])('the recommendation if %s', (_what, hosts, recommend, decision) => {
+  const seen = judged(hosts)
+  expect(seen).toMatchObject({ recommend, decision })
+  expect(seen.mendFirst !== '').toBe(recommend === 'none')
+})
+
+test('nothing is recommended without data and backup, or while a majority runs unread', () => {
+  expect(judged(three(wiped), { newestBackup: noBackup }).recommend).toBe('none')
+  expect(judged(three(silent), {}, { quorum: { majorityRunsUnread: true } }).recommend).toBe('none')
+})
+
+test('the quorum is that of the membership, which may have more voters than the inventory', () => {
+  const seen = judged([data, data, silent], {}, { etcd: { voters: 5, quorum: 3 }, quorum: { voters: 5 } })
+  expect(seen).toMatchObject({
+    recommend: 'survivor',
+    whyIndexUnknown: expect.stringMatching(/inventory lacks/),
+  })
+})
+
+test.each<[string, readonly Host[], string]>([
+  [
+    'a later term goes before a higher index',
+    [readable({ term: 3, index: 90 }), readable({ index: 200 })],
+    'h1',
+  ],
+  ['of one term the higher index', [readable({ index: 99 }), readable({ index: 101 })], 'h2'],
+  ['a spare is no member', [readable({ index: 1 }), { ...data, member: '' }], 'h1'],
+  [
+    'what cannot be read is no choice',
+    [readable({ index: 1 }), { service: 'stopped', walEnd: data.walEnd }],
+    'h1',
+  ],
+  [
+    'data that etcd refuses comes last',
+    [readable({ index: 1 }), failing('is out of range [lastIndex')],
+    'h1',
+  ],
+  ['data of another cluster is no choice', [data, { ...readable({ index: 900 }), clusterId: 'other' }], 'h1'],
+])('the survivor: %s', (_what, hosts, expected) => expect(judged(hosts).survivor.host).toBe(expected))
+
+test.each<[string, readonly Host[], RegExp, RegExp]>([
+  ['all data is gone', three(wiped), /No data/, /unknown\. The data of h1 and h2 and h3 is gone/],
+  ['the others are wiped', [data, wiped, wiped], /unknown\. .* is gone/, /unknown, at least 10/],
+  [
+    'the others cannot be reached',
+    [data, silent, silent],
+    /Their number is unknown\. The data of h2 and h3 cannot be read/,
+    /after revision 40, taken at 2026-01-01T00:00:00Z\. Their number is unknown, at least 10 revisions up to the highest known one \(50\)/,
+  ],
+  [
+    'another log is longer',
+    [readable({ term: 3, index: 90 }), readable({ index: 200 }), ...three(silent)],
+    /after index 90 of term 3.*at least 110 entries of another log \(up to index 200\)/,
+    /unknown/,
+  ],
+  ['two of three logs are read', [data, data, silent], /There are none\.$/, /These are 10 revisions/],
+  [
+    'the members were killed',
+    three(failing('odd')),
+    /There are none\.$/,
+    /at least 10 .* later writes than the databases/,
+  ],
+  [
+    'the end of the log may not be committed',
+    three(readable({ commit: 98 })),
+    /unknown\. The last 2 entries/,
+    /at least 10/,
+  ],
+])('the loss if %s', (_what, hosts, survivor, snapshot) => {
+  const seen = judged(hosts)
+  expect(seen.survivor.loses).toMatch(survivor)
+  expect(seen.snapshot.loses).toMatch(snapshot)
+})
+
+test('hosts with unreadable data may have more', () =>
+  expect(judged([{ service: 'stopped', damage: 'No.' }, silent, wiped]).unread).toEqual(['h1', 'h2']))
+
+test('the loss with a backup of another cluster is unknown', () => {
+  const { snapshot } = judged([data, silent, silent], { newestBackup: { ...backup, clusterId: 'former' } })
+  expect(snapshot.loses).toMatch(
+    /unknown\. The backup belongs to cluster former, and the data directories to c1/,
+  )
+})
+
+test('without any data, the newest manifest shows the loss and why its backup is not used', () => {
+  const cut = {
+    ...backup,
+    path: '/b/y.db',
+    revision: 90,
+    takenAt: '2026-01-02T00:00:00Z',
+    why: 'it is cut off',
+  }
+  const foreign = {
+    ...cut,
+    path: '/b/z.db',
+    state: 'unread' as const,
+    clusterId: 'other',
+    takenAt: '2026-01-01T12:00:00Z',
+  }
+  const { knownRevision, rejected } = judged(three(wiped), { backups: [cut, foreign, backup] })
+  expect(knownRevision).toBe(90)
+  expect(rejected).toEqual([
+    expect.stringMatching(/y\.db .* it is cut off/),
+    expect.stringMatching(/z\.db .* cluster other/),
+  ])
+})
+
+test.each<[string, Host, RegExp]>([
+  ['serve', answering(), /Replace etcd-1 with etcd-replace-member\.$/],
+  ['are stopped', data, /If it is that on h2, h3, stop etcd on h1\./],
+])('a member leads a cluster of its own, and the others %s', (_what, other, instead) => {
+  const seen = judged([answering('7'), other, other], {}, { quorum: { lost: 'no', recoverable: false } })
+  expect(seen).toMatchObject({ decision: '', recommend: 'none', instead: expect.stringMatching(instead) })
+})
+
+test('the summary names silent hosts of backups once, without their errors', () => {
+  const { summary } = judged([silent], {
+    unreadHosts: ['h1'],
+    unknown: ['The backups on h1 are unknown: no route.'],
+  })
+  expect(summary).toMatch(/\nThe backups on h1 are unknown\. A newer backup may lie there/)
+  expect(summary).not.toContain('no route')
+})

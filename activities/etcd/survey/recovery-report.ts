@@ -1,0 +1,283 @@
+import type { BackupView } from '../backup/view.ts'
+import { noPoint, type RestorePoint } from '../changes/point.ts'
+import { explain } from '../messages/explain.ts'
+import { sentences } from '../messages/finding.ts'
+import type { Observation } from '../observe/observation.ts'
+import { losesByWay, needlessRestore, survivorLoss } from '../restore/sentences.ts'
+import {
+  type HostView,
+  type RecoverySurvey,
+  type RecoveryWay,
+  useWorkingCluster,
+} from '../restore/survey-view.ts'
+import { settingOf } from '../rules/diagnose.ts'
+import { commonClusterId, decideRecovery, hostsThat } from '../rules/recovery.ts'
+import { standingOf } from '../rules/standing.ts'
+import { hostViewOf } from './host-view.ts'
+import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
+
+/** What a recovery reads besides the cluster. */
+export interface Kept {
+  readonly backups: readonly BackupView[]
+  readonly newestBackup: BackupView
+  /** The hosts and buckets whose backups are unknown. */
+  readonly unreadHosts: readonly string[]
+  readonly point?: RestorePoint
+  /** A sentence that lists stopped members with differing data; "" if no difference was found. */
+  readonly differ: string
+  readonly unknown: readonly string[]
+}
+
+type Found = Kept & { readonly hosts: readonly HostView[] }
+
+/** Reports the decision about a cluster, and what each source of a restore would lose. Pure. */
+export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
+  const { lost: verdict, recoverable, why, voters } = seen.quorum
+  const hosts = seen.hosts.map(hostViewOf)
+  const found = { ...kept, hosts }
+  const clusterId = clusterIdOf(seen, found.backups)
+  const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
+  const knownRevision = Math.max(
+    0,
+    ...[
+      ...own,
+      ...[...found.backups, found.point ?? noPoint].filter((each) => each.clusterId === clusterId),
+    ].map(({ revision }) => revision),
+  )
+  const knownIndex = Math.max(0, ...own.map(({ index }) => index))
+  const unknowns = {
+    whyRevisionUnknown: whyRevisionUnknown(found.hosts, clusterId, voters),
+    whyIndexUnknown: whyIndexUnknown(found.hosts, clusterId, voters),
+  }
+  const known = { revision: knownRevision, index: knownIndex, clusterId, ...unknowns }
+  // A member that runs without a leader counts as well. Its data is read after it is stopped.
+  const usable = seen.hosts
+    .filter((host) => standingOf(host) === 'runs' || (host.database && standingOf(host) !== 'damaged'))
+    .map(hostViewOf)
+    .filter((host) => host.member !== '' && host.clusterId === clusterId)
+  const survivor = survivorChoice(found, usable, known)
+  const snapshot = snapshotChoice(found, known)
+  const decision = verdict === 'no' ? undefined : decideRecovery(seen)
+  const findings = decision ? [explain(decision.finding, settingOf(seen))] : []
+  const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
+  const { recommend, because } =
+    decision?.way === 'restore'
+      ? chooseSource(seen, usable, { survivor, snapshot })
+      : { recommend: decision?.way ?? 'none', because: decided || `The quorum is not lost: ${why}` }
+  return {
+    lost: recoverable,
+    verdict,
+    why,
+    decision: findings[0]?.code ?? '',
+    findings,
+    instead: verdict === 'no' ? adviceWhileServing(hosts, clusterId) : '',
+    hosts,
+    clusterId,
+    knownRevision,
+    knownIndex,
+    ...unknowns,
+    lossByHost: Object.fromEntries(
+      hosts.map((host) => [host.host, survivorLoss(host, { knownIndex, ...unknowns })]),
+    ),
+    startable: hostsThat(seen, 'startable').map(({ host }) => host),
+    owner: mostCommon(hosts.map(({ owner }) => owner).filter(Boolean)),
+    byHost: Object.fromEntries(hosts.map((host) => [host.host, host])),
+    unreachable: hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
+    unread: unreadOf(hosts),
+    differ: found.differ,
+    backups: [...found.backups],
+    newestBackup: found.newestBackup,
+    point: found.point ?? noPoint,
+    rejected: rejectedBefore(found.newestBackup, found.backups),
+    survivor,
+    snapshot,
+    losesBy: losesByWay(survivor.loses, snapshot.loses),
+    mendFirst: decision?.way === 'none' ? decided : '',
+    recommend,
+    because,
+    needless: needlessRestore(recommend, because),
+    unknown: [...found.unknown],
+    summary: summaryOf({ ...found, why, survivor, snapshot, recommend, because }),
+  }
+}
+
+/** Chooses the source that loses the least. Data that runs unread may be newer than anything else. */
+function chooseSource(
+  { quorum: { majorityRunsUnread } }: Observation,
+  usable: readonly HostView[],
+  { survivor, snapshot }: Pick<RecoverySurvey, 'survivor' | 'snapshot'>,
+): Pick<RecoverySurvey, 'recommend' | 'because'> {
+  const choose = (recommend: RecoverySurvey['recommend'], because: string) => ({ recommend, because })
+  const unread =
+    names(usable.filter(({ readable, answers }) => !readable && !answers)) ||
+    (majorityRunsUnread && 'a majority of the hosts')
+  const running = `etcd runs on ${unread} without telling its state, so the data there may be the newest.`
+  if (unread && survivor.possible)
+    return choose(
+      'survivor',
+      `${running} way=survivor stops it, reads that data and compares it with the backups.`,
+    )
+  if (unread) return choose('none', `${running} Stop etcd there, and run etcd-recover again.`)
+  if (survivor.possible && (!snapshot.possible || Math.max(1, survivor.revision) >= snapshot.revision))
+    return choose(
+      'survivor',
+      `The data of ${survivor.host} is at revision ${survivor.revision} or later${snapshot.possible ? `, the newest sound backup at ${snapshot.revision}` : ', and there is no sound backup'}, so way=survivor loses the least.`,
+    )
+  if (!snapshot.possible)
+    return choose('none', 'Neither a data directory that can be used nor a sound backup was found.')
+  return choose(
+    'snapshot',
+    survivor.possible
+      ? `The backup is at revision ${snapshot.revision}, and the best data directory only at ${survivor.revision}.`
+      : 'No data directory can be used, and a sound backup is there.',
+  )
+}
+
+const names = (hosts: readonly HostView[]): string => hosts.map(({ host }) => host).join(', ')
+
+/** Returns what to do instead of a recovery when some member has a leader. */
+function adviceWhileServing(hosts: readonly HostView[], clusterId: string): string {
+  const members = hosts.filter(({ member }) => member !== '')
+  const strays = members.filter((host) => host.answers && host.clusterId !== clusterId)
+  const own = members.filter((host) => host.clusterId === clusterId)
+  if (strays.length === 0) return useWorkingCluster
+  const stray = `etcd on ${names(strays)} belongs to another cluster than the data on ${names(own)}.`
+  if (2 * own.filter(({ answers }) => answers).length > members.length)
+    return `${stray} Replace ${strays.map(({ member }) => member).join(' and ')} with etcd-replace-member.`
+  return `${stray} Decide whose data to keep. If it is that on ${names(own)}, stop etcd on ${names(strays)}. Then run etcd-inspect.`
+}
+
+/** Returns the cluster ID of most data directories. The last backup decides a tie, or alone if no data is left. */
+export function clusterIdOf({ hosts }: Observation, backups: readonly BackupView[]): string {
+  const last = byAge(backups)[0]?.clusterId ?? ''
+  return commonClusterId(hosts, last) || last
+}
+
+const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
+  backups.toSorted((a, b) => (a.takenAt < b.takenAt ? 1 : -1))
+
+interface Known extends Pick<RecoverySurvey, 'whyRevisionUnknown' | 'whyIndexUnknown'> {
+  readonly revision: number
+  readonly index: number
+  readonly clusterId: string
+}
+
+/** Sorts hosts by their logs, the most advanced first. Like raft, compares the term of the last entry, then its index. */
+export function byAdvance(a: HostView, b: HostView): number {
+  return b.term - a.term || b.index - a.index || b.revision - a.revision || (a.host < b.host ? -1 : 1)
+}
+
+function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Known): RecoveryWay {
+  const hasFailed = ({ lastEnd }: HostView): number => Number(lastEnd === 'failed')
+  const [best] = usable.toSorted((a, b) => hasFailed(a) - hasFailed(b) || byAdvance(a, b))
+  if (!best) {
+    const reasons = hosts.map(({ host, why, failure }) => (failure === '' ? why : `On ${host}: ${failure}`))
+    return { ...none, loses: ['No data directory can be used.', ...reasons].filter(Boolean).join(' ') }
+  }
+  const { host, path, revision, index, term, commit } = best
+  const chosen = { possible: true, host, path, revision, at: '' }
+  if (index === 0) {
+    const why = known.whyIndexUnknown || `The log on ${host} can be read only once etcd is stopped there.`
+    return { ...chosen, loses: `The entries after the end of its log. ${lossText(lossOf(0, why), '')}` }
+  }
+  const unsure =
+    commit > 0 && commit < index
+      ? `The last ${index - commit} entries of that log were not known to be committed, so etcd drops them.`
+      : ''
+  const why = [known.whyIndexUnknown, unsure].filter(Boolean).join(' ')
+  const loss = lossText(
+    lossOf(known.index - index, why),
+    `entries of another log (up to index ${known.index})`,
+  )
+  return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
+}
+
+function snapshotChoice({ newestBackup: newest, backups, point }: Found, known: Known): RecoveryWay {
+  const rejected = rejectedBefore(newest, backups)
+  if (newest.path === '') return { ...none, loses: ['No sound backup was found.', ...rejected].join(' ') }
+  const { host, path, revision, takenAt } = point ?? newest
+  const since = point?.wholeUntil
+    ? `The writes after revision ${revision}. With the continuous backup, the data is whole up to ${point.wholeUntil}`
+    : `The writes after revision ${revision}, taken at ${takenAt}`
+  const loss =
+    newest.clusterId === known.clusterId
+      ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
+      : lossOf(
+          0,
+          `The backup belongs to cluster ${newest.clusterId}, and the data directories to ${known.clusterId}.`,
+        )
+  const loses = [
+    `${since}.`,
+    lossText(loss, `revisions up to the highest known one (${known.revision})`),
+    ...rejected,
+    ...(point?.problems ?? []),
+  ].join(' ')
+  return { possible: true, host, path, revision, at: takenAt, loses }
+}
+
+/** Returns for each later backup why it cannot be used. */
+function rejectedBefore(newest: BackupView, backups: readonly BackupView[]): string[] {
+  return byAge(backups)
+    .filter(({ takenAt, path }) => takenAt > newest.takenAt && path !== newest.path)
+    .map(
+      ({ host, path, takenAt, revision, state, why, clusterId }) =>
+        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : `it belongs to cluster ${clusterId}`}.`,
+    )
+}
+
+/** Returns the hosts of members whose revision is unknown. It may be the highest of all. */
+function unreadOf(hosts: readonly HostView[]): string[] {
+  return hosts
+    .filter(({ member, data, revision }) => member !== '' && data !== 'none' && revision === 0)
+    .map(({ host }) => host)
+}
+
+const none: RecoveryWay = { possible: false, host: '', path: '', revision: 0, at: '', loses: '' }
+
+function mostCommon(values: readonly string[]): string {
+  const count = (value: string): number => values.filter((other) => other === value).length
+  return values.toSorted((a, b) => count(b) - count(a))[0] ?? ''
+}
+
+type Summed = Found & Pick<RecoverySurvey, 'why' | 'survivor' | 'snapshot' | 'recommend' | 'because'>
+
+function summaryOf(summed: Summed): string {
+  const { why, hosts, differ, survivor, snapshot, recommend, because, unreadHosts } = summed
+  return [
+    why,
+    ...hosts.map(hostLine),
+    ...(differ === '' ? [] : [differ]),
+    `A survivor${survivor.possible ? ` (${survivor.host}${survivor.revision > 0 ? `, revision ${survivor.revision} or later` : ''}) loses:` : ' is not possible:'} ${survivor.loses}`,
+    `A snapshot${snapshot.possible ? ` (${snapshot.host}:${snapshot.path}, revision ${snapshot.revision}) loses:` : ' is not possible:'} ${snapshot.loses}`,
+    ...(unreadHosts.length === 0
+      ? summed.unknown
+      : [
+          `The backups on ${unreadHosts.join(', ')} are unknown. A newer backup may lie there, or in your kit: compare its time, and name it in etcd-restore-snapshot.`,
+        ]),
+    `Recommended: ${recommend}. ${because}`,
+  ].join('\n')
+}
+
+/** A host that is off gives different errors by chance. The question must stay the same, so that its proposal answers it. */
+function hostLine({
+  host,
+  member,
+  reachable,
+  service,
+  data,
+  term,
+  index,
+  revision,
+  why,
+  lastEnd,
+}: HostView): string {
+  const facts = [
+    reachable ? `etcd ${service}` : 'not reachable',
+    data === 'none' ? 'no data' : '',
+    lastEnd === 'damaged' ? 'damaged data' : '',
+    index > 0 ? `log ends at index ${index} of term ${term}` : '',
+    revision > 0 ? `revision ${revision}` : '',
+    reachable ? why.replace(/\.$/, '') : 'no answer over SSH',
+  ]
+  return `${host} (${member || 'spare'}): ${facts.filter(Boolean).join(', ')}.`
+}

@@ -1,0 +1,147 @@
+import { bytesText, percent } from '../../../dsl/util/duration.ts'
+import { listedMembers } from '../inspect/assess.ts'
+import { type MemberView, unknownLag } from '../inspect/inspection.ts'
+import { reclaimableBytes } from '../inspect/fragmentation.ts'
+import type { ObservedHost, Observation } from '../observe/observation.ts'
+
+/** Summarizes the cluster in one line. */
+export function summaryOf({ cluster, etcd, quorum, running }: Observation): string {
+  const closed = running.filter((each) => each.closed !== '')
+  if (etcd.split) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
+  const healthy = etcd.members.filter(({ healthy: well }) => well).length
+  const listed = listedMembers(etcd)
+  const gone = etcd.members.length - listed.length
+  const unseen = listed.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
+  const nobody = quorum.lost === 'yes' ? 'nobody leads' : 'no leader is known'
+  const leads = etcd.leader === '' ? nobody : `${etcd.leader} leads (term ${etcd.raftTerm})`
+  const margin =
+    etcd.margin < 0
+      ? `fewer are known to be healthy than the quorum of ${etcd.quorum}`
+      : `${etcd.margin} more may fail`
+  const more = { yes: 'the quorum is lost', unknown: 'the quorum is unknown', no: margin }[quorum.lost]
+  const version =
+    etcd.version === etcd.newestVersion ? etcd.version : `${etcd.version} to ${etcd.newestVersion}`
+  return [
+    `${cluster}: ${healthy} of ${listed.length} members healthy`,
+    ...(gone > 0 ? [`${gone} more only in the inventory`] : []),
+    ...(unseen > 0 ? [`${unseen} unknown`] : []),
+    ...(closed.length > 0 ? [`${closed.length} CLOSED TO NEW CLIENTS`] : []),
+    leads,
+    more,
+    ...(version === '' ? [] : [`etcd ${version}`]),
+    ...(etcd.revision > 0 ? [`revision ${etcd.revision}`] : []),
+    ...(etcd.alarms.length > 0 ? [etcd.alarms.join(', ')] : []),
+    ...(etcd.comparable ? [etcd.agree ? `data equal (hash ${etcd.hash})` : 'DATA DIFFERS'] : []),
+  ].join(', ')
+}
+
+/** Returns a table of the members, in lines. */
+export function memberLines({ etcd, databases, hosts }: Observation): string[] {
+  return table(
+    ['member', 'host', 'state', 'version', 'lag', 'database', 'not in use', 'quota'],
+    etcd.members.map((member) => {
+      const database = databases.find((each) => each.member === member.name)
+      const onDisk = hosts.find(({ host }) => host === member.host)?.databaseBytes ?? -1
+      return [
+        member.name,
+        member.host || member.peerHost || '?',
+        etcd.split && member.reachable ? 'SPLIT' : stateText(member),
+        member.version || '?',
+        member.lag === unknownLag ? '?' : String(member.lag),
+        ...(database
+          ? [
+              bytesText(database.sizeBytes),
+              percent(reclaimableBytes(database), database.sizeBytes),
+              database.quotaBytes > 0
+                ? `${percent(database.sizeBytes, database.quotaBytes)} of ${bytesText(database.quotaBytes)}`
+                : '?',
+            ]
+          : [onDisk < 0 ? '?' : bytesText(onDisk), '?', '?']),
+      ]
+    }),
+  )
+}
+
+function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: MemberView): string {
+  if (stray) return 'STRAY'
+  if (!reachable) return serves === 'no' ? 'DOWN' : 'UNKNOWN'
+  const role = isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
+  return healthy ? role : `${role}, ${serves === 'unknown' ? 'UNKNOWN' : 'UNHEALTHY'}`
+}
+
+/** Returns a table of the hosts, in lines. */
+export function hostLines({ hosts }: Observation): string[] {
+  return table(
+    ['host', 'member', 'SSH', 'etcd', 'installed', 'disk free', 'clock', 'certificates'],
+    hosts.map((host) =>
+      host.reachable
+        ? [
+            host.host,
+            partOf(host),
+            'yes',
+            serviceText(host),
+            host.version || 'none',
+            diskText(host),
+            clockText(host),
+            certificateText(host),
+          ]
+        : [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?'],
+    ),
+  ).concat(hosts.filter(({ reachable }) => !reachable).map(({ host, why }) => `${host} by SSH: ${why}`))
+}
+
+function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: ObservedHost): string {
+  if (freeBytes < 0) return '?'
+  const log = logFreeBytes < 0 ? '' : `, log ${bytesText(logFreeBytes)} of ${bytesText(logDiskBytes)}`
+  return `${bytesText(freeBytes)} of ${bytesText(diskBytes)}${log}`
+}
+
+const partOf = ({ member, leftOut }: ObservedHost): string => member || (leftOut ? 'left out' : 'spare')
+
+function serviceText({ member, service, fenced }: ObservedHost): string {
+  const expected = member === '' ? 'stopped' : 'running'
+  const state = service === expected || service === 'unknown' ? service : service.toUpperCase()
+  return fenced ? `${state}, fenced` : state
+}
+
+function clockText({ clockOffsetMs, clockWithinMs }: ObservedHost): string {
+  if (clockWithinMs < 0) return '?'
+  if (Math.abs(clockOffsetMs) <= clockWithinMs) return `± ${clockWithinMs} ms`
+  return `${clockOffsetMs > 0 ? '+' : '-'}${Math.abs(clockOffsetMs)} ms`
+}
+
+function certificateText({ member, certificates }: ObservedHost): string {
+  if (member === '' && certificates.length === 0) return '-'
+  const days = Math.min(...certificates.map((each) => each.days))
+  return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : `${days} days`
+}
+
+/** Returns a table of the connections to peer ports, in lines. */
+export function networkLines({ ways }: Observation): string[] {
+  if (ways.length === 0) return ['No host could check its connections.']
+  const targets = [...new Set(ways.map(({ to }) => to))]
+  const sources = [...new Set(ways.map(({ from }) => from))]
+  if (ways.every(({ state }) => state === 'open'))
+    return [`${sources.join(', ')}: each reaches the peer port of ${targets.join(', ')}.`]
+  return table(
+    ['from \\ to', ...targets],
+    sources.map((from) => [
+      from,
+      ...targets.map((to) => {
+        const state = ways.find((way) => way.from === from && way.to === to)?.state ?? 'unknown'
+        return { open: 'yes', closed: 'NO', unknown: '?' }[state]
+      }),
+    ]),
+  )
+}
+
+/** Formats a table. Two spaces separate the columns. */
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  const widths = head.map((title, at) => Math.max(...[head, ...rows].map((row) => (row[at] ?? title).length)))
+  return [head, ...rows].map((row) =>
+    row
+      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  )
+}

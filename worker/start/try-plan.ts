@@ -1,0 +1,54 @@
+import { randomUUID } from 'node:crypto'
+import { InputError } from '../../activities/common/failure.ts'
+import type { TryPlan } from '../../activities/engine/action/action.ts'
+import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
+import { previewAction } from '../../activities/engine/execute/preview.ts'
+import type { PlanPorts } from '../../workflows/contract/plan.ts'
+import type { RunIdentity } from '../../workflows/contract/ports.ts'
+import { initialValues } from '../../workflows/interpreter/initial-values.ts'
+import { makePlan } from '../../workflows/plan/planner.ts'
+import { loadRunbook } from './load.ts'
+import { type PreflightOptions, preflight, unrecordedReads } from './preflight.ts'
+
+/**
+ * Plans runbooks inside an activity, with the planner of `quorate plan`. Locks and permissions are left out, because they
+ * depend on who starts the run, and when.
+ */
+export function planningFor(
+  asking: RunIdentity,
+  options: PreflightOptions & { readonly runbooks: readonly string[] },
+  signal: AbortSignal,
+): TryPlan {
+  const { catalogue, environment, runbooks: directories } = options
+  const plan: TryPlan = async (runbook, inputs) => {
+    const inventory = await environment.inventory()
+    const loaded = {
+      ...(await loadRunbook({ runbook, inputs, directories, catalogue, inventory })),
+      by: 'plan',
+    }
+    const { cluster = '' } = inputs
+    // Remote jobs and scratch files are named after the key, and plans run side by side.
+    const run = { id: asking.id, key: randomUUID(), runbook, hash: loaded.hash, cluster }
+    const startedAt = new Date().toISOString()
+    const ports: PlanPorts = {
+      read: unrecordedReads(run, options, signal),
+      preview: async ({ action: name, ...call }, model, unknown) => {
+        const action = catalogue.get(name)
+        if (action === undefined) throw new InputError(`This worker has no action ${name}.`)
+        const asked = { action: name, request: { ...call, run }, ...(model && { model }), unknown }
+        return previewAction(action, asked, environment, signal)
+      },
+      preflight: (ended) => preflight({ ...loaded, run, startedAt, ended }, options, signal),
+      report: () => undefined,
+    }
+    const { model } = await takeClusterSnapshot(environment, { cluster }, signal)
+    const given = initialValues(loaded, run, startedAt)
+    const { verdict } = await makePlan({ program: loaded.program, given, ports, model, locked: cluster })
+    return verdict.kind === 'refused' ? verdict.why : undefined
+  }
+  return (runbook, inputs) =>
+    plan(runbook, inputs).catch((error: unknown) => {
+      if (error instanceof InputError) return error.message
+      throw error
+    })
+}
