@@ -11,6 +11,8 @@ export interface IncidentRequest {
   readonly before?: string
   /** False if a run of this target has started without a person within the last hour. */
   readonly mayActAlone: boolean
+  /** Set if all alerts were answered before: the `Diagnosis.state` of that time, which is no news. */
+  readonly knownState?: string
 }
 
 /** The signal `over`, with which an incident tells the workflow of its target that it takes no more alerts. */
@@ -21,6 +23,8 @@ export interface IncidentOver {
   /** See `IncidentRequest.before`. */
   readonly end: string
   readonly actedAlone: boolean
+  /** The last `Diagnosis.state`. Older incidents do not send it. */
+  readonly state?: string
 }
 
 /** Input of the activity `quorate.incident`, which returns a `LoadedRun` whose one action is the diagnosis. */

@@ -4,6 +4,7 @@ import {
   continueAsNew,
   getExternalWorkflowHandle,
   ParentClosePolicy,
+  patched,
   setHandler,
   startChild,
   workflowInfo,
@@ -16,25 +17,27 @@ import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { IncidentRequest } from '../contract/incident.ts'
 import type { RunMemo } from '../contract/run-api.ts'
 import { historyIsLong } from '../run/history.ts'
-import { type KnownAlert, openAlerts, withAnswers, withDelivery } from './known-alerts.ts'
+import { type KnownAlert, openAlerts, withAnswers, withDelivery, withStanding } from './known-alerts.ts'
 import { alertsSignal, overSignal } from './signals.ts'
 
 interface Memory {
   known: readonly KnownAlert[]
   /** The incident that is open, and the alerts that it knows of. */
   open?: { readonly id: string; readonly thread: string; readonly told: string } | undefined
-  last?: { readonly thread: string; readonly end: string; readonly atMs: number }
+  last?: { readonly thread: string; readonly end: string; readonly atMs: number; readonly state?: string }
   actedAloneMs?: number
 }
 
 /** Alerts that come this soon after an incident are taken for the same fault. */
 const sameThreadMs = 15 * 60_000
+/** An answered alert that is sent again after this time leads to another diagnosis. */
+const examineAgainMs = 60_000
 const aloneEveryMs = 60 * 60_000
 const forgetAfterMs = 7 * 24 * 60 * 60_000
 
 /**
  * Gets all alerts of one target, and gives those that are new to one incident at a time. It remembers what was answered,
- * so that a repeat starts nothing. It ends after a week without a delivery.
+ * so that a repeat is mentioned only if the cluster has changed. It ends after a week without a delivery.
  */
 export async function quorateAlerts(target: AlertTarget, carried?: Memory): Promise<void> {
   const isContinued = workflowInfo().continuedFromExecutionRunId !== undefined
@@ -43,13 +46,21 @@ export async function quorateAlerts(target: AlertTarget, carried?: Memory): Prom
   setHandler(alertsSignal, (alerts) => {
     heardMs = Date.now()
     memory.known = withDelivery(memory.known, alerts, heardMs)
+    const isOld = memory.open === undefined && heardMs - (memory.last?.atMs ?? heardMs) > examineAgainMs
+    if (isOld && target.runbook === undefined && patched('standing-alerts-are-examined'))
+      memory.known = withStanding(memory.known, alerts)
   })
   setHandler(overSignal, (over) => {
     const { open } = memory
     if (open?.id !== over.incident) return
     memory.known = withAnswers(memory.known, over)
     memory.open = undefined
-    memory.last = { thread: open.thread, end: over.end, atMs: Date.now() }
+    memory.last = {
+      thread: open.thread,
+      end: over.end,
+      atMs: Date.now(),
+      ...(over.state && { state: over.state }),
+    }
     if (over.actedAlone) memory.actedAloneMs = Date.now()
   })
   const isDue = (): boolean => keyOf(openAlerts(memory.known)) !== (memory.open?.told ?? keyOf([]))
@@ -79,12 +90,14 @@ async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
     }
   }
   const id = newRunId('incident', target.cluster)
-  const recent = last && Date.now() - last.atMs < sameThreadMs ? last : undefined
+  const isStanding = memory.known.every(({ answered, standing }) => answered || standing)
+  const recent = last && (isStanding || Date.now() - last.atMs < sameThreadMs) ? last : undefined
   const memo: RunMemo = { by: requesterOf(alerts), thread: recent?.thread ?? id }
   const request: IncidentRequest = {
     target,
     alerts,
     ...(recent && { before: recent.end }),
+    ...(isStanding && last?.state && { knownState: last.state }),
     mayActAlone: Date.now() - actedAloneMs >= aloneEveryMs,
   }
   memory.open = { id, thread: memo.thread ?? id, told: keyOf(alerts) }

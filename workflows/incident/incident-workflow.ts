@@ -59,6 +59,7 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
         alerts,
         end: keyOf(incident, end),
         actedAlone: incident.alone !== undefined,
+        state: incident.seen?.state ?? '',
       }
       await getExternalWorkflowHandle(parent.workflowId)
         .signal(overSignal, over)
@@ -101,7 +102,8 @@ async function finish(
       ? [`That is ${elapsed(sinceMs)} after the alert fired.`]
       : []
   const findings = [...end.lines, ...took, ...(alone === undefined ? [] : [alone])]
-  const repeats = runs.length === 0 && session.journal.entries.length === 0 && keyOf(incident, end) === before
+  const isKnown = end.isKnown === true || keyOf(incident, end) === before
+  const repeats = runs.length === 0 && session.journal.entries.length === 0 && isKnown
   const outputs = { outcome: end.outcome, healthy, findings, runs, repeats }
   if (!repeats) await tell(session, 'outcome', [`${session.title}:`, ...findings].join('\n'))
   incident.board.finish()

@@ -33,6 +33,8 @@ import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal
 export interface IncidentEnd {
   readonly outcome: IncidentOutcome
   readonly lines: readonly string[]
+  /** People have heard this before. */
+  readonly isKnown?: boolean
 }
 
 /** What the incident waits with. Two offers with the same `key` are one question. */
@@ -115,7 +117,14 @@ export class Incident {
     const { target } = this.#request
     const seen = await this.#unlessAnswered(this.#diagnose(loaded))
     if (seen === undefined) return undefined
+    const isKnown = this.seen === undefined && seen.state === this.#request.knownState
     this.seen = seen
+    if (isKnown)
+      return {
+        outcome: 'nothingFound',
+        isKnown,
+        lines: ['Nothing has changed since this alert was answered.', seen.summary],
+      }
     this.#hadFault ||= !seen.healthy && seen.state !== ''
     const [hadFault, followsAlerts] = [this.#hadFault, this.#followsAlerts]
     const finding = respondTo(seen, { target, alerts, done: this.#done, hadFault, followsAlerts })

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { Alert } from '../../dsl/alerts/alert.ts'
-import { type KnownAlert, openAlerts, withAnswers, withDelivery } from './known-alerts.ts'
+import { type KnownAlert, openAlerts, withAnswers, withDelivery, withStanding } from './known-alerts.ts'
 
 const alert = (fired: number, ended?: number, id = 'a'): Alert => ({
   ...{ id, name: 'etcdNoLeader', instance: '', summary: '', receivedMs: 0, firedMs: fired * 1000 },
@@ -59,4 +59,10 @@ test('a flood of resolved alerts does not push out one that fires', () => {
   const flood = Array.from({ length: 1000 }, (_, at) => alert(0, 1, `old-${at}`))
   const known = withDelivery(withDelivery([], [alert(5)], 0), flood, 1)
   expect([known.length, openAlerts(known)]).toEqual([200, [alert(5)]])
+})
+
+test('an answered alert is opened again only if it is sent again and still fires', () => {
+  const all = [alert(0), alert(0, 5, 'ended'), alert(0, undefined, 'quiet')]
+  const answered = all.map((one) => ({ alert: one, heardMs: 0, answered: true }))
+  expect(openAlerts(withStanding(answered, all.slice(0, 2)))).toEqual([alert(0)])
 })

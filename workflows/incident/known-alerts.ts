@@ -7,6 +7,8 @@ export interface KnownAlert {
   /** When it was last delivered. */
   readonly heardMs: number
   readonly answered: boolean
+  /** It was answered, and is open again because it still fires. */
+  readonly standing?: boolean
 }
 
 /** Two Prometheus servers fire the same alert at slightly different times, and a retry may pass the resolution. */
@@ -37,6 +39,17 @@ function merged(before: KnownAlert | undefined, alert: Alert, heardMs: number): 
   // Alertmanager resolves an alert that Prometheus has stopped sending. It comes back with its first time.
   return alert.firedMs > endedMs || heardMs > before.heardMs + sameWithinMs ? fresh : before
 }
+
+/** Opens the delivered alerts that were answered and still fire. One that names no member may now be about another. */
+export const withStanding = (
+  known: readonly KnownAlert[],
+  delivered: readonly Alert[],
+): readonly KnownAlert[] =>
+  known.map((one) =>
+    one.answered && one.alert.endedMs === undefined && delivered.some(({ id }) => id === one.alert.id)
+      ? { ...one, answered: false, standing: true }
+      : one,
+  )
 
 export const withAnswers = (known: readonly KnownAlert[], { alerts }: IncidentOver): readonly KnownAlert[] =>
   known.map((one) =>

@@ -484,12 +484,12 @@ test.each<[string, Sample, string, string]>([
   ['two voters', { members: 2 }, 'voters-too-few', 'upkeep etcd-expand hosts=h3'],
 ])('%s', (_situation, sample, code, expected) => {
   const [first] = findingsOf(sample)
-  const { kind, runbook, script, inputs = {} } = first?.remedy ?? {}
+  const { kind, runbook, script, inputs } = first?.remedy ?? {}
   const words = [
     first?.severity === 'upkeep' ? 'upkeep' : kind,
     runbook,
     script,
-    ...Object.entries(inputs).map((pair) => pair.join('=')),
+    ...Object.entries(inputs ?? {}).map((pair) => pair.join('=')),
   ]
   expect([first?.code, words.filter(Boolean).join(' ')]).toEqual([code, expected])
 })

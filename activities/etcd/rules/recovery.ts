@@ -26,8 +26,8 @@ export function commonClusterId(hosts: readonly ObservedHost[], preferred = ''):
 /** Returns the hosts of members with one of these standings. Data of another cluster counts for none. */
 export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: readonly HostStanding[]) {
   const members = hosts.filter(({ member }) => member !== '')
-  const own = ['', commonClusterId(members)]
-  return members.filter((host) => own.includes(clusterOn(host)) && standings.includes(standingOf(host)))
+  const own = new Set(['', commonClusterId(members)])
+  return members.filter((host) => own.has(clusterOn(host)) && standings.includes(standingOf(host)))
 }
 
 /**

@@ -109,7 +109,7 @@ function observed(members: readonly Member[]): Observation {
     ...(leader < 0 && { quorum: judgeQuorum(size, findings) }),
   })
   const hosts = seen.hosts.map((host, at): ObservedHost => {
-    const { hidden = [] } = members[at] ?? {}
+    const hidden = members[at]?.hidden ?? []
     const { walEnd: _end, database: _database, ...unread } = host
     const isRead = !hidden.some((fact) => ['ssh', 'data', 'database'].includes(fact))
     const { host: name, member } = host
