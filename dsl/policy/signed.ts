@@ -73,7 +73,7 @@ export const scheduleRequester = ({ name, by }: SignedSchedule): string => `sche
 
 export const isSchedule = (requester: string): boolean => requester.startsWith('schedule ')
 
-export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): Statement {
+export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
   const { id, kind, runbook, by, override = [], schedule } = start
   const { [runOptionsKey]: _options, ...inputs } = isJsonMap(start.inputs) ? start.inputs : {}
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
