@@ -3,7 +3,7 @@ import type { AlarmKind, EtcdMember } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, isClientUrlOf, nameOrId } from '../client/membership.ts'
 import type { SeatFacts } from '../client/sweep.ts'
-import { type Found, found } from '../messages/explain.ts'
+import { type RuleFinding, found } from '../messages/explain.ts'
 import { type Common, listText } from './common-view.ts'
 import type { MemberView } from './inspection.ts'
 import { heldByMost, whatEachHolds, wrongMembers } from './judge-data.ts'
@@ -23,7 +23,7 @@ export function memberFinding(
   { name: member, seat, entry, common }: Judged,
   maxLag: number,
   tolerate: readonly AlarmKind[],
-): Found | undefined {
+): RuleFinding | undefined {
   if (!seat) return found('member-not-in-inventory', { member, id: entry?.id ?? '' })
   const { status, host, url, failure } = seat
   const on = { member, host }
@@ -53,7 +53,7 @@ export function memberFinding(
   return lag > maxLag ? found('member-lags', { ...on, lag, maxLag }) : undefined
 }
 
-export function urlFindings(cluster: Cluster, view: MemberView): readonly Found[] {
+export function urlFindings(cluster: Cluster, view: MemberView): readonly RuleFinding[] {
   const { name: member, host, peerHost, peerUrls, clientUrls } = view
   const layout = cluster.etcd[host]
   if (!layout || view.id === '') return []
@@ -80,7 +80,7 @@ export function clusterFindings(
   asked: readonly string[],
   { membership, split, disagreements, alarms }: Common,
   tolerate: readonly AlarmKind[],
-): readonly Found[] {
+): readonly RuleFinding[] {
   const entries = membership?.members ?? []
   const missing = asked.filter((name) => membership && !entries.some((entry) => nameOrId(entry) === name))
   // Without the membership it is unknown whose alarm it is.
@@ -98,7 +98,7 @@ export function clusterFindings(
 }
 
 /** Returns one finding for each of `wrongMembers`, in their order, or one for all if no quorum agrees. */
-export function dataFindings(held: HashVerdict, quorum: number): readonly Found[] {
+export function dataFindings(held: HashVerdict, quorum: number): readonly RuleFinding[] {
   const { outcome, revision, byMember } = held
   const expected = heldByMost(held, quorum)
   if (expected === undefined)

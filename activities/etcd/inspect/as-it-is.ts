@@ -4,7 +4,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
-import { type Answers, assess } from './assess.ts'
+import { type MemberAnswers, assess } from './assess.ts'
 import { askMembers } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
 import { wrongMembers } from './judge-data.ts'
@@ -21,7 +21,7 @@ async function askAsItIs(
   context: ActionContext,
   name: string,
   tolerate: readonly AlarmKind[] = [],
-): Promise<Answers> {
+): Promise<MemberAnswers> {
   const cluster = clusterNamed(context.inventory, name)
   const { signal } = context
   const ask = (members: Cluster['members']) =>

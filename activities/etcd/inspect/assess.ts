@@ -5,7 +5,7 @@ import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
 import { seatsOf, type SeatFacts, type Seating } from '../client/sweep.ts'
 import { minorSkew, newest, oldest } from '../client/versions.ts'
-import { explain, type Found, messageOf } from '../messages/explain.ts'
+import { explain, type RuleFinding, messageOf } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import { clusterFindings, dataFindings, type Judged, memberFinding, urlFindings } from './answer-rules.ts'
 import { commonView } from './common-view.ts'
@@ -16,7 +16,7 @@ import { quorumLivesAmong, quorumOf, servesAt } from './serving.ts'
 export { quorumOf }
 
 /** What the members have answered. */
-export interface Answers {
+export interface MemberAnswers {
   readonly cluster: Cluster
   readonly at: Seating
   readonly seats: readonly SeatFacts[]
@@ -33,7 +33,7 @@ export interface Answers {
 }
 
 /** Judges the members' answers. Pure. */
-export function assess(seen: Answers): Inspection {
+export function assess(seen: MemberAnswers): Inspection {
   const { cluster, seats, maxLag, tolerate = [], held, observedAt = new Date().toISOString() } = seen
   const { membership, split } = commonView(seats)
   const entries = membership?.members ?? []
@@ -131,7 +131,7 @@ function shared(texts: readonly string[]): string {
   return new Set(texts).size === 1 ? (texts[0] ?? '') : ''
 }
 
-function viewOf(cluster: Cluster, judged: Judged, fault: Found | undefined): MemberView {
+function viewOf(cluster: Cluster, judged: Judged, fault: RuleFinding | undefined): MemberView {
   const { name, seat, entry, common } = judged
   const status = seat?.status
   const stray = common.strays.includes(name)

@@ -1,6 +1,6 @@
 import type { Alarm, EtcdMember, Membership } from '../client/answers.ts'
 import { mainCluster } from '../client/main-cluster.ts'
-import { type Found, found } from '../messages/explain.ts'
+import { type RuleFinding, found } from '../messages/explain.ts'
 import type { SeatFacts } from '../client/sweep.ts'
 
 /** The members' common answers, and the answers in which they disagree. */
@@ -10,7 +10,7 @@ export interface Common {
   readonly leaderId: string
   readonly committed: number
   readonly alarms: readonly (Alarm & { readonly member: string; readonly text: string })[]
-  readonly disagreements: readonly Found[]
+  readonly disagreements: readonly RuleFinding[]
   /** The members on whose hosts another cluster answers. Their answers count for nothing else. */
   readonly strays: readonly string[]
   /** Several clusters answer, and it is unknown which of them is the right one. */

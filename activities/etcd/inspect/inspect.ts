@@ -3,7 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { AlarmKind } from '../client/answers.ts'
-import { type Answers, assess } from './assess.ts'
+import { type MemberAnswers, assess } from './assess.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { findStrays } from './common-view.ts'
@@ -74,7 +74,7 @@ export async function askMembers(
   cluster: Cluster,
   etcd: EtcdCluster,
   asked: InspectOptions = {},
-): Promise<Answers> {
+): Promise<MemberAnswers> {
   const { at = {}, maxLag = 100, hash = true, tolerate = [], compare, ...options } = asked
   for (const [member, host] of Object.entries(at)) {
     if (host === '' || !Object.values(at).includes('')) hostOfMember(cluster, member)

@@ -3,10 +3,14 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import type { MemberView } from './inspection.ts'
 
 /** The samples of a member by their name and labels, as Prometheus writes them. */
-export type Metrics = Readonly<Record<string, number>>
+export type MemberMetrics = Readonly<Record<string, number>>
 
 /** Returns a member's metrics about its server and its disk; none if it does not serve them on its client port. */
-export async function readMetrics(context: ActionContext, { name }: Cluster, host: string): Promise<Metrics> {
+export async function readMetrics(
+  context: ActionContext,
+  { name }: Cluster,
+  host: string,
+): Promise<MemberMetrics> {
   const etcd = context.cluster(name)
   const page = await etcd
     .get(host, `${etcd.endpoint(host).url}/metrics`, { signal: context.signal })
@@ -16,7 +20,7 @@ export async function readMetrics(context: ActionContext, { name }: Cluster, hos
 }
 
 /** 0 if unknown. Source: etcd 3.4 to 3.7, server/storage/metrics.go. */
-export const quotaIn = (metrics: Metrics): number =>
+export const quotaIn = (metrics: MemberMetrics): number =>
   Math.round(metrics['etcd_server_quota_backend_bytes'] || 0)
 
 /** Returns the quota of a member's database in bytes; 0 if unknown. Its status has it only since 3.6. */

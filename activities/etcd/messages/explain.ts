@@ -1,6 +1,6 @@
 import { typed } from '../../host/ssh/quote.ts'
 import { ofAnswers } from './answers.ts'
-import { type Evidence, type Finding, type Remedy } from './finding.ts'
+import { type Evidence, type Finding, type FindingRemedy } from './finding.ts'
 import { ofHosts } from './hosts.ts'
 import { ofInventory } from './inventory.ts'
 import { ofDownMembers, ofMembership } from './members.ts'
@@ -31,11 +31,11 @@ const messages = {
   ...ofInventory,
 }
 
-export type Code = keyof typeof messages
-export type EvidenceOf<Of extends Code> = Parameters<(typeof messages)[Of]['say']>[0]
+export type FindingCode = keyof typeof messages
+export type EvidenceOf<Of extends FindingCode> = Parameters<(typeof messages)[Of]['say']>[0]
 
 /** What a rule has found, before it is put into English. */
-export interface Found<Of extends Code = Code> {
+export interface RuleFinding<Of extends FindingCode = FindingCode> {
   readonly code: Of
   /** `member` and `host` are also its subject. */
   readonly evidence: EvidenceOf<Of> & Evidence
@@ -45,16 +45,16 @@ export interface Found<Of extends Code = Code> {
   readonly upkeep?: boolean
 }
 
-export const found = <Of extends Code>(
+export const found = <Of extends FindingCode>(
   code: Of,
   evidence: EvidenceOf<Of>,
   ...remedies: readonly Proposal[]
-): Found<Of> => ({ code, evidence, remedies })
+): RuleFinding<Of> => ({ code, evidence, remedies })
 
-export const upkeep = (one: Found, is = true): Found => ({ ...one, upkeep: is })
+export const upkeep = (one: RuleFinding, is = true): RuleFinding => ({ ...one, upkeep: is })
 
 /** Where and when facts were observed. */
-export interface Setting {
+export interface FindingContext {
   readonly cluster: string
   /** Returns the time of a fact about a host, or about the cluster if `host` is "". */
   readonly timeOf: (fact: string, host: string) => string
@@ -62,14 +62,14 @@ export interface Setting {
   readonly sshLine?: (host: string, script: string) => string
 }
 
-const byCode: { readonly [Of in Code]: { readonly say: (facts: EvidenceOf<Of>) => string } } = messages
+const byCode: { readonly [Of in FindingCode]: { readonly say: (facts: EvidenceOf<Of>) => string } } = messages
 
-export function messageOf<Of extends Code>({ code, evidence }: Found<Of>): string {
+export function messageOf<Of extends FindingCode>({ code, evidence }: RuleFinding<Of>): string {
   return byCode[code].say(evidence).replace(/(?<![.?!]"?)$/, '.')
 }
 
 /** Puts a finding into English. Pure. */
-export function explain(one: Found, setting: Setting): Finding {
+export function explain(one: RuleFinding, setting: FindingContext): Finding {
   const facts: Evidence = one.evidence
   const [member = '', host = ''] = [facts['member'], facts['host']].map((name) => name?.toString())
   const [remedy = byPerson, ...alternatives] = one.remedies.map((each) => remedyOf(each, host, setting))
@@ -91,7 +91,7 @@ export function explain(one: Found, setting: Setting): Finding {
   }
 }
 
-export const byPerson: Remedy = {
+export const byPerson: FindingRemedy = {
   kind: 'person',
   runbook: '',
   inputs: {},
@@ -102,7 +102,7 @@ export const byPerson: Remedy = {
   text: '',
 }
 
-function remedyOf(proposal: Proposal, host: string, { cluster, sshLine }: Setting): Remedy {
+function remedyOf(proposal: Proposal, host: string, { cluster, sshLine }: FindingContext): FindingRemedy {
   if ('script' in proposal)
     return { ...byPerson, ...proposal, kind: 'shell', command: sshLine?.(host, proposal.script) ?? '' }
   const { runbook, inputs, when, discards = 'nothing' } = proposal

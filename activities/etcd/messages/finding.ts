@@ -40,7 +40,7 @@ export const finding = z.strictObject({
 })
 
 export type Finding = z.output<typeof finding>
-export type Remedy = z.output<typeof remedy>
+export type FindingRemedy = z.output<typeof remedy>
 
 export type Evidence = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>
 

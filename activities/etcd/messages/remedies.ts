@@ -1,5 +1,5 @@
 import { capitalized } from '../../../dsl/util/text.ts'
-import type { Remedy } from './finding.ts'
+import type { FindingRemedy } from './finding.ts'
 
 type Inputs = Readonly<Record<string, string>>
 
@@ -12,7 +12,7 @@ export interface RunProposal {
   readonly inputs?: Inputs | undefined
   /** A person has to repair something before it, or it is only for the case that the repair fails. */
   readonly when?: 'afterRepair' | 'ifRepairFails'
-  readonly discards?: Remedy['discards']
+  readonly discards?: FindingRemedy['discards']
 }
 
 export const run = (runbook: RunProposal['runbook'], inputs: Inputs = {}): RunProposal => ({

@@ -12,7 +12,7 @@ import { readCertificateExpiries } from '../config/certificates.ts'
 import { whyLogElsewhere } from '../config/log-place.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
-import { measureClockOffset, readHostFacts } from '../host/facts.ts'
+import { measureClockOffset } from '../host/facts.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { readFenceNote } from '../managers/fence-note.ts'
@@ -20,6 +20,7 @@ import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
 import { isFenced, readServiceState } from '../managers/manager.ts'
 import { readOwner } from '../managers/owner.ts'
 import { readDatabase } from '../restore/read-database.ts'
+import { readNextVersion } from '../upgrade/next-version.ts'
 import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
 
 type Facts = Partial<ObservedHost>
@@ -49,7 +50,7 @@ export async function observeHost(
     service: () => readService(host, layout),
     log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
     data: () => readData(host, layout),
-    version: async () => ({ version: (await readHostFacts(host, layout)).etcd ?? '' }),
+    version: async () => ({ version: await readNextVersion({ remote: host, layout }) }),
     disk: () => readDisks(host, layout),
     settings: () => readConfiguration(host, layout),
     ...(details

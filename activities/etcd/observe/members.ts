@@ -5,7 +5,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { InputError } from '../../common/failure.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
 import { examineQuorum, unasked } from '../guard/quorum-lost.ts'
-import { type Answers, assess, quorumOf } from '../inspect/assess.ts'
+import { type MemberAnswers, assess, quorumOf } from '../inspect/assess.ts'
 import { askMembers } from '../inspect/inspect.ts'
 import { certificateSeen } from './host.ts'
 import type { CertificateSeen, Observation } from './observation.ts'
@@ -44,7 +44,11 @@ export async function observeMembers(
 }
 
 /** Asks again while most members answer without a leader: an election is not a lost quorum. */
-async function askAfterElection(context: ActionContext, cluster: Cluster, hash: boolean): Promise<Answers> {
+async function askAfterElection(
+  context: ActionContext,
+  cluster: Cluster,
+  hash: boolean,
+): Promise<MemberAnswers> {
   const { signal } = context
   for (let again = 0; ; again++) {
     const answers = await askMembers(cluster, context.cluster(cluster.name), {

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { QuorumVerdict } from '../guard/quorum-lost.ts'
 import type { EndpointStatus } from '../client/answers.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import type { Metrics } from '../inspect/metrics.ts'
+import type { MemberMetrics } from '../inspect/metrics.ts'
 import { unknownExit } from '../managers/exit-cause.ts'
 import type { DatabaseStatus } from '../restore/read-database.ts'
 import { exitCauseNames } from '../managers/known-exits.ts'
@@ -64,7 +64,7 @@ export const hostSeen = z.strictObject({
   databaseBytes: whole.describe('Size of the database file; -1 if unknown'),
   copies: z.array(copy).describe('Data directories that runs have set aside or staged there'),
   obstacles: z.array(obstacle).describe('What will break or change the next start of its member'),
-  version: text.describe('Version of the installed etcd; the running one can be different'),
+  version: text.describe('Version of the etcd that its service will start; the running one can be different'),
   freeBytes: whole.describe('Free space on the disk of the data directory; -1 if unknown'),
   diskBytes: whole.describe('Size of that disk; -1 if unknown'),
   logFreeBytes: whole.describe('Free space on the disk of the write-ahead log; -1 if it is the same disk'),
@@ -217,7 +217,7 @@ export interface Observation {
   readonly slow: readonly { readonly member: string; readonly answerMs: number }[]
   readonly hosts: readonly ObservedHost[]
   readonly ways: readonly NetworkPath[]
-  readonly databases: readonly (z.output<typeof databaseSeen> & { readonly metrics: Metrics })[]
+  readonly databases: readonly (z.output<typeof databaseSeen> & { readonly metrics: MemberMetrics })[]
   /** True if a database is nearly full, and is known to have no old revisions left. */
   readonly isCompacted: boolean
   /** The worker's own. */

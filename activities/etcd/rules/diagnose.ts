@@ -1,4 +1,4 @@
-import { byPerson, explain, type Found, found, type Setting } from '../messages/explain.ts'
+import { byPerson, explain, type RuleFinding, found, type FindingContext } from '../messages/explain.ts'
 import type { Finding } from '../messages/finding.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -12,7 +12,7 @@ import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 
 /** Applies all rules to an observation. Returns the findings in the order in which to act on them. Pure. */
-export function diagnose(seen: Observation, sshLine?: Setting['sshLine']): readonly Finding[] {
+export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
   const rules = seen.etcd.split
     ? () => [judgeSplit(seen)]
     : seen.quorum.lost === 'no'
@@ -29,9 +29,9 @@ export function diagnose(seen: Observation, sshLine?: Setting['sshLine']): reado
   return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep')]
 }
 
-function withQuorum(seen: Observation): readonly Found[] {
+function withQuorum(seen: Observation): readonly RuleFinding[] {
   const nextStart = seen.hosts.flatMap(judgeNextStart)
-  const hasScript = ({ remedies }: Found): boolean => remedies.some((remedy) => 'script' in remedy)
+  const hasScript = ({ remedies }: RuleFinding): boolean => remedies.some((remedy) => 'script' in remedy)
   const { stopped: hosts } = seen.controlPlane
   const restart = run('kubernetes-restore', confirming(seen.hosts))
   return [
@@ -48,9 +48,9 @@ function withQuorum(seen: Observation): readonly Found[] {
   ]
 }
 
-function withoutQuorum(seen: Observation): readonly Found[] {
+function withoutQuorum(seen: Observation): readonly RuleFinding[] {
   const { finding } = decideRecovery(seen)
-  const isOther = ({ code }: Found) =>
+  const isOther = ({ code }: RuleFinding) =>
     code !== 'certificates-expire' || finding.code !== 'quorum-certificates-expired'
   const ended = seen.hosts.filter(
     (host) => host.member !== '' && hasEnded(host) && host.host !== finding.evidence['host'],
@@ -75,7 +75,10 @@ const ofMembers: ReadonlySet<string> = new Set([
   'answerMs',
 ])
 
-export function settingOf({ cluster, at, hosts }: Observation, sshLine?: Setting['sshLine']): Setting {
+export function settingOf(
+  { cluster, at, hosts }: Observation,
+  sshLine?: FindingContext['sshLine'],
+): FindingContext {
   const timeOf = (fact: string, name: string): string => {
     const host = ofMembers.has(fact) ? undefined : hosts.find((each) => each.host === name)
     return (fact === 'log' || fact === 'exit' ? host?.lastStart.at : '') || (host?.at ?? at)

@@ -1,4 +1,4 @@
-import { type Found, found, upkeep } from '../messages/explain.ts'
+import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { expiry } from '../messages/hosts.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
@@ -6,7 +6,7 @@ import { renewCertificates } from './member-down.ts'
 import { isFull, leastBytes, obstacleOf, segmentBytes } from './standing.ts'
 
 /** Judges the hosts and the network between them. */
-export const judgeHosts = (seen: Observation): readonly Found[] => [
+export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
   ...seen.hosts.flatMap((host) => judgeReach(seen, host) ?? []),
   ...seen.hosts.flatMap((host) => judgeNetwork(seen, host) ?? []),
   ...judgeCertificates(seen),
@@ -14,7 +14,7 @@ export const judgeHosts = (seen: Observation): readonly Found[] => [
   ...judgeClocks(seen.hosts),
 ]
 
-function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): Found | undefined {
+function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): RuleFinding | undefined {
   const { host, member, leftOut, reachable, service } = seen
   if (leftOut && reachable)
     return found('host-returned', { host, cluster, service }, run('etcd-fence-returned'))
@@ -24,7 +24,10 @@ function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): Found |
 }
 
 /** Skips a closed port if nothing seems to listen on it. */
-function judgeNetwork({ hosts, ways }: Observation, { host, service }: ObservedHost): Found | undefined {
+function judgeNetwork(
+  { hosts, ways }: Observation,
+  { host, service }: ObservedHost,
+): RuleFinding | undefined {
   const inbound = ways.filter(({ to }) => to === host)
   const isMember = (name: string) => hosts.some((each) => each.host === name && each.member !== '')
   const blind = inbound.filter(({ unresolved }) => unresolved)
@@ -43,7 +46,7 @@ function judgeNetwork({ hosts, ways }: Observation, { host, service }: ObservedH
 
 const soonDays = 30
 
-function judgeCertificates({ cluster, hosts, certificates: own }: Observation): readonly Found[] {
+function judgeCertificates({ cluster, hosts, certificates: own }: Observation): readonly RuleFinding[] {
   const expiring = hosts
     .flatMap(({ host, certificates }) => certificates.map((each) => ({ ...each, host })))
     .filter(({ days }) => days < soonDays)
@@ -71,7 +74,7 @@ const signsOfLoad = ['slow_apply_total', 'slow_read_indexes_total', 'heartbeat_s
   (name) => `etcd_server_${name}`,
 )
 
-function judgeSpeed({ etcd, databases, slow }: Observation): readonly Found[] {
+function judgeSpeed({ etcd, databases, slow }: Observation): readonly RuleFinding[] {
   return databases.flatMap(({ member, metrics }) => {
     const on = { member, host: etcd.byName[member]?.host ?? '' }
     const disk = Object.entries(diskLimits).flatMap(([metric, seconds]) => {
@@ -92,7 +95,7 @@ function judgeSpeed({ etcd, databases, slow }: Observation): readonly Found[] {
 }
 
 /** Judges the disks of members. Nothing else helps while one is full. */
-export function judgeDisks({ hosts, databases, etcd }: Observation): readonly Found[] {
+export function judgeDisks({ hosts, databases, etcd }: Observation): readonly RuleFinding[] {
   return hosts.flatMap((seen) => {
     const { host, member, lastStart } = seen
     const size = databases.find((each) => each.member === member)?.sizeBytes ?? seen.databaseBytes
@@ -128,7 +131,7 @@ export function judgeDisks({ hosts, databases, etcd }: Observation): readonly Fo
   })
 }
 
-function judgeClocks(hosts: readonly ObservedHost[]): readonly Found[] {
+function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
   const known = hosts
     .filter(({ clockWithinMs }) => clockWithinMs >= 0)
     .toSorted((a, b) => a.clockOffsetMs - b.clockOffsetMs)
@@ -140,7 +143,7 @@ function judgeClocks(hosts: readonly ObservedHost[]): readonly Found[] {
 }
 
 /** Judges what will break or change the next start of a member that runs. */
-export function judgeNextStart(seen: ObservedHost): readonly Found[] {
+export function judgeNextStart(seen: ObservedHost): readonly RuleFinding[] {
   const { host, member, fenced, obstacles, certificates } = seen
   if (seen.service !== 'running' && !obstacleOf(seen, 'outside')) return []
   const lift = run('etcd-start-members', { members: member, liftFence: 'true' })

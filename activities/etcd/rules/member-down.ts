@@ -1,5 +1,5 @@
 import type { MemberView } from '../inspect/inspection.ts'
-import { type Found, found } from '../messages/explain.ts'
+import { type RuleFinding, found } from '../messages/explain.ts'
 import type { Ended } from '../messages/members.ts'
 import { afterRepair, ifRepairFails, type Proposal, run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
@@ -7,7 +7,7 @@ import { replacements } from './replacement.ts'
 import { blockers, hasEnded, isFull, obstacleOf, standingOf } from './standing.ts'
 
 /** Judges a voter that does not answer, while the quorum lives. */
-export function judgeSilent(seen: Observation, view: MemberView, host: ObservedHost): Found {
+export function judgeSilent(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding {
   const on = { member: view.name, host: host.host }
   const from = (state: string) =>
     seen.ways
@@ -53,7 +53,7 @@ export const renewal = (...hosts: readonly ObservedHost[]): readonly Proposal[] 
   hosts.some((host) => obstacleOf(host, 'certificate')?.breaks) ? [renewCertificates] : []
 
 /** Judges a member whose etcd has ended. Without a quorum, only the remedies on its host apply. */
-export function judgeEnded(seen: Observation, host: ObservedHost): Found {
+export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
   const { member, service, lastStart, fenced, fencedBy } = host
   const ended: Ended = { member, host: host.host, service, exit: lastStart.cause, log: lastStart.text }
   const standing = standingOf(host)
@@ -87,7 +87,7 @@ function judgeRepair(
   host: ObservedHost,
   ended: Ended,
   start: readonly Proposal[],
-): Found {
+): RuleFinding {
   const { lastStart, version: installed, newAddress } = host
   if (isFull(host)) return found('member-disk-full', { ...ended, freeBytes: host.freeBytes })
   if (newAddress) {

@@ -1,5 +1,5 @@
 import { hasAlarm, type MemberView } from '../inspect/inspection.ts'
-import { type Found, found } from '../messages/explain.ts'
+import { type RuleFinding, found } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
 import { judgeSilent, renewal, troubleOf } from './member-down.ts'
@@ -10,7 +10,7 @@ import { clusterOn, obstacleOf } from './standing.ts'
  * Judges the members of a cluster with a quorum. The order is one in which each remedy is accepted: a member that can come
  * back does so first, and the membership is in order before a member is replaced.
  */
-export function judgeMembers(seen: Observation): readonly Found[] {
+export function judgeMembers(seen: Observation): readonly RuleFinding[] {
   const { etcd, moves, hosts } = seen
   // Without the member list, a missing ID means nothing.
   if (etcd.members.every(({ id }) => id === '')) return []
@@ -38,12 +38,12 @@ export function judgeMembers(seen: Observation): readonly Found[] {
   ]
 }
 
-function effortOf({ remedies: [first] }: Found): 'restart' | 'replace' | 'person' {
+function effortOf({ remedies: [first] }: RuleFinding): 'restart' | 'replace' | 'person' {
   if (first === undefined || 'script' in first) return first ? 'restart' : 'person'
   return first.when ? 'person' : first.discards ? 'replace' : 'restart'
 }
 
-function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost): Found | readonly [] {
+function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding | readonly [] {
   const { name: member, why, reason } = view
   const on = { member, host: host.host }
   const replace = replacements(seen, host)
@@ -59,14 +59,14 @@ function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost)
 }
 
 /** No member can join or return while the others accept no connection, so this comes before all other members. */
-export const judgeClosed = (seen: Observation): readonly Found[] =>
+export const judgeClosed = (seen: Observation): readonly RuleFinding[] =>
   seen.hosts.flatMap((host) => {
     const error = seen.running.find((each) => each.host === host.host)?.closed
     const evidence = { member: host.member, host: host.host, detail: troubleOf(seen, host) }
     return error ? found('member-refuses-connections', { ...evidence, error }, ...renewal(host)) : []
   })
 
-function judgeData({ etcd }: Observation): readonly Found[] {
+function judgeData({ etcd }: Observation): readonly RuleFinding[] {
   const isUndecided = etcd.comparable && !etcd.agree && etcd.differing.length === 0
   const hashes = etcd.members.filter(({ hash }) => hash !== '').map(({ name, hash }) => `${name} has ${hash}`)
   const isBlamed = hasAlarm({ raised: etcd.raised.filter(({ member }) => member !== '') }, 'CORRUPT')
@@ -78,14 +78,14 @@ function judgeData({ etcd }: Observation): readonly Found[] {
   )
 }
 
-function judgeMove(seen: Observation, { member, from, to: host, way, why }: SurveyedMove): Found {
+function judgeMove(seen: Observation, { member, from, to: host, way, why }: SurveyedMove): RuleFinding {
   const remedies = { unknown: [], remove: removal(seen, member, []) }
   const all = way === 'unknown' || way === 'remove' ? remedies[way] : [run('etcd-finish-move', { member })]
   return found('move-interrupted', { member, from, host, way, why }, ...all)
 }
 
 /** Judges a difference between membership and inventory, or a member that has not finished joining. */
-function judgeMembership(seen: Observation, view: MemberView): Found | undefined {
+function judgeMembership(seen: Observation, view: MemberView): RuleFinding | undefined {
   const { name: member, id, host, peerHost, peerUrls, isLearner, reachable } = view
   const on = (wanted: string) => seen.hosts.find((each) => each.host === wanted)
   const finishJoin = run('etcd-finish-join', { member: id })
@@ -121,7 +121,7 @@ function judgeRemoved(
   seen: Observation,
   { name: member, host, reachable }: MemberView,
   own?: ObservedHost,
-): Found {
+): RuleFinding {
   const { etcd } = seen
   const dataOf = own ? clusterOn(own) : ''
   const clusterId = dataOf === '' || dataOf === etcd.clusterId ? undefined : dataOf

@@ -1,11 +1,11 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
 import { isNearQuota, reclaimableBytes } from '../inspect/fragmentation.ts'
-import { type Found, found, upkeep } from '../messages/explain.ts'
+import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 
 /** Judges full or fragmented databases, and their quotas. */
-export function judgeSpace(seen: Observation): readonly Found[] {
+export function judgeSpace(seen: Observation): readonly RuleFinding[] {
   const rooms = seen.databases.map((database) => {
     const { host = '', freeBytes = -1 } = seen.hosts.find(({ member }) => member === database.member) ?? {}
     return { ...database, host, ...(freeBytes >= 0 && { freeBytes }) }
@@ -14,7 +14,7 @@ export function judgeSpace(seen: Observation): readonly Found[] {
 }
 
 /** The remedy has to bring every database below the mark at which it is near its quota. */
-function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): readonly Found[] {
+function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): readonly RuleFinding[] {
   // The default keeps so many revisions that it may free nothing.
   const inUse = databases.filter(({ inUseBytes, quotaBytes }) =>
     isNearQuota({ sizeBytes: inUseBytes, quotaBytes }),
@@ -57,7 +57,7 @@ const largestBytes = 8 * 2 ** 30
 const setQuota = (bytes: number) => run('etcd-reconfigure', { settings: `quota-backend-bytes=${bytes}` })
 
 /** Source: etcd, "System limits" and "Space quota". */
-export function judgeQuotas(rooms: readonly Room[]): readonly Found[] {
+export function judgeQuotas(rooms: readonly Room[]): readonly RuleFinding[] {
   const known = rooms.filter(({ quotaBytes }) => quotaBytes > 0)
   const sizes = new Set(known.map(({ quotaBytes }) => quotaBytes))
   const quotas = known.map(({ member, quotaBytes }) => `${member} ${bytesText(quotaBytes)}`)

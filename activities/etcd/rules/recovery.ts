@@ -1,4 +1,4 @@
-import { type Found, found, messageOf } from '../messages/explain.ts'
+import { type RuleFinding, found, messageOf } from '../messages/explain.ts'
 import type { Lost } from '../messages/quorum.ts'
 import { afterRepair, ifRepairFails, run, type RunProposal } from '../messages/remedies.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
@@ -8,7 +8,7 @@ import { confirming } from './replacement.ts'
 import { clusterOn, type HostStanding, standingOf } from './standing.ts'
 
 export interface RecoveryDecision {
-  readonly finding: Found
+  readonly finding: RuleFinding
   /** `none`: something else has to happen first, or nothing is known. */
   readonly way: 'start' | 'restore' | 'none'
 }
@@ -40,7 +40,7 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   const lost: Lost = { cluster, quorum, voters, why: verdict.lost === 'yes' ? undefined : verdict.why }
   const members = seen.hosts.filter(({ member }) => member !== '')
   const able = hostsThat(seen, 'runs', 'startable', 'repair')
-  const none = (finding: Found): RecoveryDecision => ({ finding, way: 'none' })
+  const none = (finding: RuleFinding): RecoveryDecision => ({ finding, way: 'none' })
   if (etcd.split) return none(judgeSplit(seen))
   const outside = able.length >= quorum ? judgeCommonCause(seen, able, lost) : undefined
   if (outside) return none(outside)
@@ -64,7 +64,7 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   return { way: 'restore', finding: judgeLoss(seen, able, lost) }
 }
 
-export function judgeSplit({ cluster, etcd, hosts }: Observation): Found {
+export function judgeSplit({ cluster, etcd, hosts }: Observation): RuleFinding {
   const clusters = etcd.members
     .filter(({ reachable }) => reachable)
     .map(({ host, revision }) => {
@@ -77,7 +77,11 @@ export function judgeSplit({ cluster, etcd, hosts }: Observation): Found {
 const hasExpired = ({ certificates }: ObservedHost): boolean => certificates.some(({ days }) => days < 0)
 
 /** Finds a cause that keeps so many members apart that the others are no quorum. */
-function judgeCommonCause(seen: Observation, able: readonly ObservedHost[], lost: Lost): Found | undefined {
+function judgeCommonCause(
+  seen: Observation,
+  able: readonly ObservedHost[],
+  lost: Lost,
+): RuleFinding | undefined {
   const spare = able.length - lost.quorum
   const expired = able.filter(hasExpired)
   if (expired.length > spare)
@@ -118,7 +122,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   return { way: 'start', finding }
 }
 
-function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): Found {
+function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): RuleFinding {
   // A control plane has to stop during a restore. It finds members that are only started again by itself.
   const runbook = seen.controlPlane.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
   const restore: RunProposal = { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }

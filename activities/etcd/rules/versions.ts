@@ -1,12 +1,12 @@
 import { minorOf, newest, nextPatch } from '../client/versions.ts'
-import { type Found, found, upkeep } from '../messages/explain.ts'
+import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { faultsOf } from '../upgrade/known-versions.ts'
 import { sparesOf } from './replacement.ts'
 
 /** Judges versions that differ, have known bugs, or are installed but do not run. */
-export function judgeVersions({ etcd, hosts }: Observation): readonly Found[] {
+export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFinding[] {
   const { members, version: oldest, newestVersion, downgradeTo } = etcd
   const running = [...new Set(members.map(({ version }) => version))].filter(Boolean)
   const namesOf = (version: string) =>
@@ -44,7 +44,11 @@ export function judgeVersions({ etcd, hosts }: Observation): readonly Found[] {
 }
 
 /** One voter tolerates no failure, and an even number no more than one voter less. */
-export function judgeSize({ cluster, etcd: { voters, members }, hosts }: Observation): readonly Found[] {
+export function judgeSize({
+  cluster,
+  etcd: { voters, members },
+  hosts,
+}: Observation): readonly RuleFinding[] {
   if (voters > 1 && (voters % 2 === 1 || members.some(({ healthy }) => !healthy))) return []
   const count = voters === 1 ? 2 : 1
   const spares = sparesOf(hosts)

@@ -1,8 +1,8 @@
 import { byPerson } from '../messages/explain.ts'
-import type { Finding, Remedy } from '../messages/finding.ts'
+import type { Finding, FindingRemedy } from '../messages/finding.ts'
 
 /** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
-export type TryPlan = (remedy: Remedy) => Promise<string | undefined>
+type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>
 
 /**
  * Keeps of each finding the first remedy whose plan is accepted. If none is, the finding has no automatic remedy, and its
