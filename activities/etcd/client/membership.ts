@@ -37,7 +37,11 @@ async function firstOfMainCluster(
 ): Promise<HostMembership> {
   const settled = await Promise.allSettled(hosts.map(async (host) => ({ host, membership: await ask(host) })))
   const answers = settled.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
-  if (answers.length === 0) throw firstFailure(settled)
+  if (answers.length === 0)
+    throw (
+      settled.find((one) => one.status === 'rejected')?.reason ??
+      new Error('The call has no host. This is a mistake in Quorate.')
+    )
   const [first] = ofMainCluster(answers) ?? []
   if (first) return first
   throw new ActionError(whySeveralClusters(name, answers))
@@ -148,9 +152,4 @@ function hostAt(
     hosts.find(([, layout]) => normalAddress(layout.address) === address) ??
     hosts.find(([host]) => normalAddress(host) === address)
   return found?.[0]
-}
-
-function firstFailure(answers: readonly PromiseSettledResult<unknown>[]): unknown {
-  const failed = answers.find((answer) => answer.status === 'rejected')
-  return failed?.reason ?? new Error('The call has no host. This is a mistake in Quorate.')
 }

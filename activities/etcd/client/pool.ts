@@ -6,8 +6,8 @@ import type { ChangeObserver, EtcdCluster } from './cluster.ts'
 import { readClusterVersion } from './cluster-version.ts'
 import { etcdEndpoint } from './endpoint.ts'
 import { createPages, type Pages } from './pages.ts'
-import { tlsSource, type TlsSource } from './tls-files.ts'
-import { type TokenKeeper, tokenKeeper, withToken } from './token.ts'
+import { tlsSource } from './tls-files.ts'
+import { tokenKeeper, withToken } from './token.ts'
 import { createDialer, type MemberDialer } from './way.ts'
 import type { OwnHost } from '../../host/ssh/own-host.ts'
 
@@ -23,27 +23,23 @@ export type OwnHosts = (host: string) => Promise<OwnHost | undefined>
 
 /** Without `ownHosts`, members are reached only from the worker. */
 export function createEtcdPool(ownHosts: OwnHosts = async () => undefined): EtcdPool {
-  const clusters = new Map<string, Channels>()
-  const channelsOf = (cluster: Cluster): Channels => {
-    const key = JSON.stringify([cluster.name, cluster.tls, cluster.auth, cluster.timeouts])
-    const channels = clusters.get(key) ?? createChannels(cluster, ownHosts)
-    clusters.set(key, channels)
-    return channels
-  }
+  const clusters = new Map<string, Shared>()
   return {
-    cluster: (cluster, observe) => etcdCluster(cluster, channelsOf(cluster), observe),
+    cluster(cluster, observe) {
+      const key = JSON.stringify([cluster.name, cluster.tls, cluster.auth, cluster.timeouts])
+      const shared = clusters.get(key) ?? sharedBy(cluster)
+      clusters.set(key, shared)
+      return etcdCluster(cluster, shared, ownHosts, observe)
+    },
     close() {
-      for (const channels of clusters.values()) channels.close()
+      for (const { ports } of clusters.values())
+        for (const { channel, pages } of ports.values()) {
+          channel?.close()
+          pages.close()
+        }
       clusters.clear()
     },
   }
-}
-
-/** The channels to the members of one cluster. They share its TLS files and its user. */
-interface Channels {
-  channel(host: string, url: string): Channel
-  readonly get: EtcdCluster['get']
-  close(): void
 }
 
 interface Port {
@@ -52,13 +48,22 @@ interface Port {
   channel?: Channel
 }
 
-function createChannels(cluster: Cluster, ownHosts: OwnHosts): Channels {
-  const { name, tls: files, auth } = cluster
-  const timeouts = timeoutsOf(cluster)
+type Shared = ReturnType<typeof sharedBy>
+
+/** The clients of one cluster share its open ports, its TLS files and its user. */
+function sharedBy({ name, tls, auth }: Cluster) {
   const ports = new Map<string, Port>()
-  const tls: TlsSource | undefined = files && tlsSource(name, files)
   const opened = () => [...ports.values()].flatMap(({ channel }) => (channel ? [channel] : []))
-  const keeper: TokenKeeper | undefined = auth && tokenKeeper(name, auth, opened)
+  return { ports, tls: tls && tlsSource(name, tls), keeper: auth && tokenKeeper(name, auth, opened) }
+}
+
+function etcdCluster(
+  cluster: Cluster,
+  { ports, tls, keeper }: Shared,
+  ownHosts: OwnHosts,
+  observe: ChangeObserver | undefined,
+): EtcdCluster {
+  const timeouts = timeoutsOf(cluster)
   const portAt = (host: string, url: string): Port => {
     // Members that listen on loopback have the same URL.
     const key = `${host} ${new URL(url).origin}`
@@ -69,38 +74,23 @@ function createChannels(cluster: Cluster, ownHosts: OwnHosts): Channels {
     ports.set(key, port)
     return port
   }
-  return {
-    channel(host, url) {
-      const port = portAt(host, url)
-      port.channel ??= openChannel({ host, url, way: port.way, timeouts, ...(tls && { tls }) })
-      return keeper ? withToken(port.channel, keeper) : port.channel
-    },
-    get: (host, url, options) => portAt(host, url).pages.get(url, options),
-    close() {
-      for (const { channel, pages } of ports.values()) {
-        channel?.close()
-        pages.close()
-      }
-      ports.clear()
-    },
-  }
-}
-
-function etcdCluster(cluster: Cluster, channels: Channels, observe: ChangeObserver | undefined): EtcdCluster {
+  const get: EtcdCluster['get'] = (host, url, options) => portAt(host, url).pages.get(url, options)
   return {
     name: cluster.name,
     hosts: hostsOf(cluster),
-    get: channels.get,
+    get,
     endpoint(host) {
       const layout = layoutOn(cluster, host)
       const url = clientUrl(layout)
+      const port = portAt(host, url)
+      port.channel ??= openChannel({ host, url, way: port.way, timeouts, ...(tls && { tls }) })
       return etcdEndpoint({
         host,
         url,
-        channel: channels.channel(host, url),
-        clusterVersion: (options) => readClusterVersion(layout, (page) => channels.get(host, page, options)),
+        channel: keeper ? withToken(port.channel, keeper) : port.channel,
+        clusterVersion: (options) => readClusterVersion(layout, (page) => get(host, page, options)),
         observe,
-        timeouts: timeoutsOf(cluster),
+        timeouts,
       })
     },
   }
