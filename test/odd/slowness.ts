@@ -41,17 +41,6 @@ async function suspendInTurns({ runsMs, standsMs, suspend }: Cycle, signal: Abor
   }
 }
 
-const running = ({ lab, machines }: Site) => machines.filter((machine) => lab.state(machine) === 'up')
-
-/** Each host runs for a third of the time, as under a CPU quota. Their periods differ, so they drift apart. */
-export const starveHosts: Slowness = (site, signal) =>
-  Promise.all(
-    running(site).map((machine, index) => {
-      const suspend = (suspended: boolean) => (suspended ? site.lab.freeze(machine) : site.lab.thaw(machine))
-      return suspendInTurns({ runsMs: 120, standsMs: () => 230 + 10 * index, suspend }, signal)
-    }),
-  )
-
 /** One member after another stands still for four seconds, twice as long as the first try of a read. */
 export const pauseMembers: Slowness = (site, signal) => {
   const places = site.places.filter(({ host }) => !site.off.has(host))
@@ -72,36 +61,62 @@ export const starveWorker: Slowness = ({ operator }, signal) =>
     }),
   )
 
-const blkio = '/sys/fs/cgroup/blkio'
+/** Limits of a controller, as the files and values of cgroup v1 and v2. Source: Linux, Documentation/admin-guide. */
+interface Limits {
+  readonly v1: { readonly controller: string; readonly files: Readonly<Record<string, string>> }
+  readonly v2: { readonly controller: string; readonly limited: string; readonly free: string }
+}
 
-/**
- * Each host's disk takes 20 writes and 10 MB a second. Source: Linux, Documentation/admin-guide/cgroup-v1/
- * blkio-controller.rst, and `io.max` in cgroup-v2.rst.
- */
-export const throttleDisks: Slowness = (site, signal) =>
-  Promise.all(
-    running(site).map(async (machine) => {
-      const device = (await site.lab.run(machine, ['mountpoint', '--fs-devno', '/var/lib'])).stdout.trim()
-      const undo = (existsSync(blkio) ? throttleInV1 : throttleInV2)(
-        labNames(site.lab.number).group,
-        machine,
-        device,
-      )
-      await wait(3_600_000, signal)
-      await undo()
-    }),
-  )
+const limitHosts =
+  (limitsOf: (site: Site, machine: string) => Limits | Promise<Limits>): Slowness =>
+  (site, signal) =>
+    Promise.all(
+      site.machines
+        .filter((machine) => site.lab.state(machine) === 'up')
+        .map(async (machine) => {
+          const { v1, v2 } = await limitsOf(site, machine)
+          const lab = labNames(site.lab.number).group
+          const isV1 = existsSync(join(hierarchies, v1.controller, 'tasks'))
+          const undo = isV1 ? limitInV1(lab, machine, v1) : limitInV2(lab, machine, v2)
+          await wait(3_600_000, signal)
+          await undo()
+        }),
+    )
 
-function throttleInV1(lab: string, machine: string, device: string): () => Promise<void> {
-  const group = join(blkio, `${lab}-${machine}`)
+/** Each host gets an eighth of a processor, and waits for up to 350 ms when it has used that. */
+export const starveHosts = limitHosts(() => ({
+  v1: { controller: 'cpu', files: { 'cpu.cfs_period_us': '400000', 'cpu.cfs_quota_us': '50000' } },
+  v2: { controller: 'cpu', limited: '50000 400000', free: 'max' },
+}))
+
+/** Each host's disk takes 40 writes and 20 MB a second. */
+export const throttleDisks = limitHosts(async ({ lab }, machine) => {
+  const device = (await lab.run(machine, ['mountpoint', '--fs-devno', '/var/lib'])).stdout.trim()
+  const files = {
+    'blkio.throttle.write_iops_device': `${device} 40`,
+    'blkio.throttle.write_bps_device': `${device} 20000000`,
+  }
+  return {
+    v1: { controller: 'blkio', files },
+    v2: {
+      controller: 'io',
+      limited: `${device} wiops=40 wbps=20000000`,
+      free: `${device} wiops=max wbps=max`,
+    },
+  }
+})
+
+const hierarchies = '/sys/fs/cgroup'
+
+function limitInV1(lab: string, machine: string, { controller, files }: Limits['v1']): () => Promise<void> {
+  const group = join(hierarchies, controller, `${lab}-${machine}`)
   mkdirSync(group, { recursive: true })
-  writeFileSync(join(group, 'blkio.throttle.write_iops_device'), `${device} 20`)
-  writeFileSync(join(group, 'blkio.throttle.write_bps_device'), `${device} 10000000`)
+  for (const [file, value] of Object.entries(files)) writeFileSync(join(group, file), value)
   move(controlGroup(`${lab}/${machine}`).processes(), group)
   const members = () =>
     readFileSync(join(group, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number)
   return async () => {
-    for (; members().length > 0; await sleep(20)) move(members(), blkio)
+    for (; members().length > 0; await sleep(20)) move(members(), join(hierarchies, controller))
     rmdirSync(group)
   }
 }
@@ -115,10 +130,10 @@ function move(pids: readonly number[], group: string): void {
     }
 }
 
-function throttleInV2(lab: string, machine: string, device: string): () => Promise<void> {
+function limitInV2(lab: string, machine: string, limits: Limits['v2']): () => Promise<void> {
   const [parent = ''] = controlGroup(lab).directories
-  writeFileSync(join(parent, 'cgroup.subtree_control'), '+io')
-  const limit = (limits: string) => writeFileSync(join(parent, machine, 'io.max'), `${device} ${limits}`)
-  limit('wiops=20 wbps=10000000')
-  return async () => limit('wiops=max wbps=max')
+  const file = join(parent, machine, `${limits.controller}.max`)
+  writeFileSync(join(parent, 'cgroup.subtree_control'), `+${limits.controller}`)
+  writeFileSync(file, limits.limited)
+  return async () => writeFileSync(file, limits.free)
 }
