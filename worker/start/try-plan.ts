@@ -32,18 +32,34 @@ export function planningFor(
     const startedAt = new Date().toISOString()
     const ports: PlanPorts = {
       read: unrecordedReads(run, options, signal),
-      preview: async ({ action: name, ...call }, model, unknown) => {
+      preview: async ({ action: name, ...call }, model, unknown, recovery) => {
         const action = catalogue.get(name)
         if (action === undefined) throw new InputError(`This worker has no action ${name}.`)
-        const asked = { action: name, request: { ...call, run }, ...(model && { model }), unknown }
+        const asked = {
+          action: name,
+          request: { ...call, run },
+          ...(model && { model }),
+          ...(recovery && { recovery }),
+          unknown,
+        }
         return previewAction(action, asked, environment, signal)
       },
       preflight: (ended) => preflight({ ...loaded, run, startedAt, ended }, options, signal),
       report: () => undefined,
     }
-    const { model } = await takeClusterSnapshot(environment, { cluster }, signal)
+    const model = takeClusterSnapshot(environment, { cluster }, signal).then(
+      (seen) => seen.model,
+      () => undefined,
+    )
     const given = initialValues(loaded, run, startedAt)
-    const { verdict } = await makePlan({ program: loaded.program, given, ports, model, locked: cluster })
+    const { verdict } = await makePlan({
+      program: loaded.program,
+      given,
+      ports,
+      model,
+      locked: cluster,
+      skipsRecovered: loaded.program.quorum === 'lost',
+    })
     return verdict.kind === 'refused' ? verdict.why : undefined
   }
   return (runbook, inputs) =>

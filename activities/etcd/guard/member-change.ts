@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
@@ -126,7 +127,7 @@ export async function changeMembership<Done>(change: MembershipChange<Done>): Pr
         change,
         () =>
           new UnknownOutcomeError(
-            `etcd confirmed ${change.what}, but the membership does not show it after ${afterDoneMs / 1000} s. Check the members, then retry.`,
+            `etcd confirmed ${change.what}, but the membership does not show it. Check the members, then retry.`,
           ),
       )
     if (meansDone.has(outcome.code)) return seen(change, () => outcome)
@@ -140,7 +141,6 @@ export async function changeMembership<Done>(change: MembershipChange<Done>): Pr
 /** etcd counts a peer as connected only after 5 s. */
 const healthWindowMs = 5000
 const waitOutMs = 30_000
-const afterDoneMs = 10_000
 /** More than two election timeouts. After that a pending change has usually been carried out or dropped. */
 export const settleMs = 3000
 
@@ -183,7 +183,11 @@ function seen<Done>({ found, voices }: MembershipChange<Done>, overdue: () => Er
     const membership = await ifAnswered(readMembershipNow(voices))
     return membership && found(membership)
   }
-  return until(look, { timeoutMs: afterDoneMs, signal: voices.context.signal, overdue })
+  return until(look, {
+    timeoutMs: timeoutsOf(voices.cluster).agreement,
+    signal: voices.context.signal,
+    overdue,
+  })
 }
 
 /**

@@ -1,3 +1,4 @@
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { hostsOf } from '../client/pool.ts'
@@ -45,22 +46,20 @@ export const portsOf = ({
   { address, port: peerPort },
 ]
 
-/** Returns the host's answer, or `undefined` if the host does not answer within 10 s. */
+/** Returns the host's answer, or `undefined` if the host does not answer in time. */
 export async function ifAsked<Answer>(
-  { signal }: ActionContext,
+  { signal, inventory }: ActionContext,
   host: string,
   ask: () => Promise<Answer>,
 ): Promise<Answer | undefined> {
   const overdue = () => new ActionError(`${host} does not answer.`)
   try {
-    return await withinTime({ ms: timeoutMs, signal }, ask, overdue)
+    return await withinTime({ ms: timeoutsOf(inventory.hosts[host]).patient, signal }, ask, overdue)
   } catch (error) {
     whyNoAnswer(error)
     return undefined
   }
 }
-
-const timeoutMs = 10_000
 
 /** Returns the message of an error that means that a host does not answer, without its full stop. Throws any other. */
 export function whyNoAnswer(error: unknown): string {

@@ -127,7 +127,7 @@ async function untilCompacted(
   let triesLeft = 20
   for (let calls = 0; triesLeft > 0; calls++) {
     try {
-      await endpoint.compact(revision, { timeoutMs: 30_000, signal: context.signal })
+      await endpoint.compact(revision, { signal: context.signal })
       return 'done'
     } catch (error) {
       context.signal.throwIfAborted()

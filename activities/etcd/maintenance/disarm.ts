@@ -1,3 +1,4 @@
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { z } from 'zod'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import type { Alarm } from '../client/answers.ts'
@@ -124,11 +125,11 @@ async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Di
     )
   }
   await until(async () => ((await isRaised()) ? undefined : true), {
-    timeoutMs: 10_000,
+    timeoutMs: timeoutsOf(context.inventory.clusters[name]).agreement,
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `Members of ${name} still report alarms 10 s after they were disarmed, or have raised them again. Check the sizes of the databases (etcd-inspect).`,
+        `Members of ${name} still report alarms after they were disarmed, or have raised them again. Check the sizes of the databases (etcd-inspect).`,
       ),
   })
 }

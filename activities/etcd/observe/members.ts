@@ -25,7 +25,10 @@ export async function observeMembers(
     const unknown = etcd.members
       .filter(({ serves }) => serves === 'unknown')
       .map(({ name }) => `Whether ${name} serves.`)
-    return { at, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum, slow: [], unknown }
+    const slow = answers.seats.flatMap(({ member, retried, answerMs }) =>
+      retried && answerMs ? { member, answerMs } : [],
+    )
+    return { at, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum, slow, unknown }
   } catch (error) {
     // The TLS files or the password cannot be used. The hosts can still be observed.
     if (!(error instanceof InputError)) throw error

@@ -110,12 +110,13 @@ export function askingEachHostOnce(context: ActionContext): ActionContext {
     const real = context.host(name, at)
     if (at !== undefined) return real
     const exec: typeof real.exec = async (command) => {
-      const test = tests.get(name) ?? real.exec({ reads: true, argv: ['true'], timeoutMs: 15_000 })
+      const test = tests.get(name) ?? real.exec({ reads: true, argv: ['true'] })
       tests.set(name, test)
       await test
       return real.exec(command)
     }
-    return { ...real, exec }
+    const { address, workDir, readFrom = real } = real
+    return { name, address, workDir, readFrom, exec, job: (...given) => real.job(...given) }
   }
   return { ...context, host }
 }

@@ -1,3 +1,4 @@
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
@@ -39,7 +40,11 @@ export async function examineRunning(
 
 /** The worker's connections stay open, so they outlast a lost certificate, a new firewall rule or a lack of descriptors. */
 async function whyClosed(context: ActionContext, cluster: string, member: string, host: string) {
-  const options = { anew: true, timeoutMs: 8000, signal: context.signal }
+  const options = {
+    anew: true,
+    timeoutMs: timeoutsOf(context.inventory.clusters[cluster]).patient,
+    signal: context.signal,
+  }
   const asked = await attempt(() => context.cluster(cluster).endpoint(host).status(options))
   return 'why' in asked ? `${member} answers on an open connection, but not on a new one: ${asked.why}` : ''
 }
