@@ -6,14 +6,13 @@ import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { allocatePorts } from '../lab/ports.ts'
-import { median } from './events.ts'
 import { settings } from './settings.ts'
 import { timelineOf } from './timeline.ts'
 import { command, startWorld } from './world.ts'
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 const { values } = parseArgs({
-  options: { rounds: { type: 'string', default: '3' }, profile: { type: 'boolean', default: false } },
+  options: { profile: { type: 'boolean', default: false } },
 })
 const token = 'a-token-for-the-benchmark'
 
@@ -28,16 +27,9 @@ try {
   const url = await startReceiver()
   await world.quorate('etcd-backup', {})
   await Promise.all([world.lab.kill('h2'), world.lab.kill('h3')])
-  const times: number[] = []
-  while (times.length < Number(values.rounds)) {
-    // An alert fires after a minute at the earliest, and by then the worker's connections to those hosts have ended.
-    await sleep(15_000)
-    times.push(await measure(url))
-    say(`round ${times.length}: ${times.at(-1)?.toFixed(1)} s`)
-  }
-  console.log(
-    `From the webhook to the proposal: ${median(times).toFixed(1)} s, the median of ${times.length}`,
-  )
+  // An alert fires after a minute at the earliest, and by then the worker's connections to those hosts have ended.
+  await sleep(15_000)
+  console.log(`From the webhook to the proposal: ${(await measure(url)).toFixed(1)} s`)
 } finally {
   await world.close()
 }
