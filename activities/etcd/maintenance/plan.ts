@@ -65,8 +65,9 @@ export const maintenancePlan = defineAction({
     const options = { signal: context.signal }
     const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, ...options })
     const raised = (kind: string): string[] =>
-      seen.alarms
-        .flatMap((alarm) => (alarm.startsWith(`${kind} on `) ? [alarm.slice(kind.length + 4)] : []))
+      seen.raised
+        .filter((alarm) => alarm.kind === kind)
+        .map(({ member, memberId }) => member || `the member with ID ${memberId}`)
         .toSorted()
     const noSpace = raised('NOSPACE')
     const answering = seen.members.filter(({ reachable }) => reachable).toSorted(byTurn)
