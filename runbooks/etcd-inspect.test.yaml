@@ -28,6 +28,13 @@ tests:
         runbooks: [etcd-start-members]
         next: { runbook: etcd-start-members }
 
+  - name: an urgent finding is a problem, although all members are healthy
+    given:
+      etcd.survey:
+        etcd: { problems: [] }
+        findings: [{ severity: urgent, message: host-4 is back. }, { severity: upkeep, message: A disk is slow. }]
+    expect: { outputs: { problems: [host-4 is back.] } }
+
   - name: it can leave the keys unread
     inputs: { hash: false }
     expect: { calls: [etcd.survey: { hash: false }] }
