@@ -13,6 +13,8 @@ export function hostViewOf(seen: ObservedHost): HostView {
     index: status.raftIndex,
     commit: status.raftIndex,
   }
+  // etcd has then written its whole database, whatever keeps it from starting again.
+  const wasStopped = lastStart.cause === 'stopped' && data === 'there' && !status
   const obstacles = standing === 'repair' ? blockers(seen).map(({ text }) => text) : []
   return {
     host,
@@ -35,11 +37,7 @@ export function hostViewOf(seen: ObservedHost): HostView {
     ...seen.database,
     etcdVersion: seen.version,
     aside: seen.copies.map((copy) => copy.path),
-    lastEnd: fails
-      ? standing
-      : lastStart.cause === 'stopped' && data === 'there' && !status
-        ? 'stopped'
-        : 'unknown',
+    lastEnd: wasStopped && standing !== 'damaged' ? 'stopped' : fails ? standing : 'unknown',
     failure: fails ? [seen.damage || lastStart.text, ...obstacles].join(' ') : '',
     certificatesEnded: seen.certificates.filter(({ days }) => days < 0).map((each) => each.path),
   }

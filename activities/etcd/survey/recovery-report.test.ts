@@ -180,6 +180,11 @@ test.each<[string, readonly Host[], RegExp, RegExp]>([
   expect(seen.snapshot.loses).toMatch(snapshot)
 })
 
+test('the last revision of members that were stopped is known, although something prevents their start', () => {
+  const blocked = { ...data, obstacles: [{ kind: 'config', breaks: true, text: 'It is gone.', script: '' }] }
+  expect(judged(three(blocked))).toMatchObject({ whyRevisionUnknown: '', startable: [] })
+})
+
 test('hosts with unreadable data may have more', () =>
   expect(judged([{ service: 'stopped', damage: 'No.' }, silent, wiped]).unread).toEqual(['h1', 'h2']))
 

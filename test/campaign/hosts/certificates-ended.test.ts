@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { authorityIn } from '../../../lab/hosts/pki.ts'
@@ -31,6 +31,23 @@ describeOnHosts('the certificates of all members have expired', () => {
     expect(await failureMessage(recovery)).toMatch(
       /certificates of h1, h2, h3 have expired.* nothing has to be restored/,
     )
+
+    // With kubespray, the worker's own certificate expires together with those of the members.
+    const own = ['crt', 'key'].map((end) => ({
+      end,
+      path: join(pki, `client.${end}`),
+      valid: readFileSync(join(pki, `client.${end}`)),
+    }))
+    for (const { end, path } of own) copyFileSync(join(world.directory, `expired-h1-peer.${end}`), path)
+    const { outputs } = await (await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' })).result()
+    expect(outputs['findings']).toEqual(
+      expect.arrayContaining(
+        ['quorum-certificates-expired', 'worker-certificate-expires'].map((code) =>
+          expect.objectContaining({ code }),
+        ),
+      ),
+    )
+    for (const { path, valid } of own) writeFileSync(path, valid)
 
     const renewed = await certificatesFrom(authorityIn(pki), world, join(world.directory, 'renewed'))
     const advice = /^The quorum of demo is lost .* The certificates of h1, h2, h3 have expired/
