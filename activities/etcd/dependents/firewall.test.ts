@@ -20,7 +20,7 @@ test('a former host whose rules cannot be replaced may still let clients through
     },
   }
   const context = {
-    inventory: { clusters: { demo } },
+    inventory: { hosts: {}, clusters: { demo } },
     run: { key: 'run' },
     step: 'rules',
     host: () => host,
