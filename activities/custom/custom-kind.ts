@@ -3,6 +3,7 @@ import { type OwnKind, requiredInputs } from '../../dsl/compile/own-kind.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { standingUnder } from '../../dsl/inventory/safety-rule.ts'
+import { timeoutsOf } from '../../dsl/inventory/timeouts.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { Action, ActionContext } from '../engine/action/action.ts'
 import { asJson } from '../common/as-json.ts'
@@ -175,11 +176,10 @@ async function statusOf(
   }
 }
 
-const timeoutMs = 15_000
-
 type Place = { readonly cluster: string; readonly host: string }
 
 function ask(context: ActionContext, action: Action, place: Place): Promise<unknown> {
+  const timeoutMs = timeoutsOf(context.inventory.clusters[place.cluster]).ownKind
   const input = requiredInputs(action).includes('cluster') ? place : { host: place.host }
   return withinTime(
     { ms: timeoutMs, signal: context.signal },

@@ -164,7 +164,7 @@ function checkCluster(check: Check, name: string, cluster: ClusterSource): void 
   for (const [member, host] of Object.entries(cluster.members)) {
     checkUse(check, [...at, 'members', member], host, seen, `member "${member}"`)
   }
-  cluster.spares.forEach((host, index) => checkUse(check, [...at, 'spares', index], host, seen, 'a spare'))
+  cluster.spares.forEach((host, index) => checkUse(check, [...at, 'spares', index], host, seen, asSpare))
   cluster.leftOut.forEach((host, index) => checkUse(check, [...at, 'leftOut', index], host, seen, 'left out'))
   if (runsEtcd(cluster)) checkService(check, name, cluster)
   if (cluster.backup) checkBackup(check, name, cluster.backup)
@@ -199,12 +199,14 @@ function checkTls(check: Check, name: string, { cert, key }: NonNullable<Cluster
   complainAtKey(check, ['clusters', name, 'tls', given], { code: 'MISSING', message })
 }
 
+const asSpare = 'a spare'
+
 /** Checks that a host exists and is listed only once in its cluster. `as` describes its use: `member "m1"`. */
 function checkUse(check: Check, path: Path, host: string, seen: Map<string, string>, as: string): void {
   const before = seen.get(host)
   if (check.inventory.hosts[host] === undefined) complain(check, path, unknownHost(check, host))
   else if (before === undefined) seen.set(host, as)
-  else if (as === 'a spare' && before !== as) {
+  else if (as === asSpare && before !== as) {
     const message = `Host "${host}" cannot be a spare, because it runs ${before}.`
     complain(check, path, { code: 'SPARE_IS_MEMBER', message })
   } else {

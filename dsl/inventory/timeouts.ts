@@ -27,6 +27,8 @@ export function timeoutsOf({ timeouts }: { readonly timeouts?: Partial<Timeouts>
     patient: all.read + all.retry,
     /** Until all members have applied a change. */
     agreement: all.write + all.retry,
+    /** An action with which a user's own kind of cluster asks a member. */
+    ownKind: all.write + all.retry,
     /** A request that reads or writes many keys. */
     bulk: 2 * (all.write + all.retry),
   }
