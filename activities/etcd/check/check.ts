@@ -11,6 +11,7 @@ import { readMounts } from '../config/mounts.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { tlsSource } from '../client/tls-files.ts'
 import { attempt, InputError } from '../../common/failure.ts'
+import { readNextVersion } from '../upgrade/next-version.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
 import { isFenced } from '../managers/manager.ts'
@@ -118,19 +119,21 @@ async function checkHost(
     () => readHostFacts(host, layout),
   )
   if ('difference' in facts) return [facts.difference]
-  const [service, settings, running, dirs, fenced, mounts, programs, versions, jobsEnd] = await Promise.all([
-    asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
-    asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
-      readSettings(host, layout),
-    ),
-    readRunningSettings(host, layout.dataDir),
-    readDataDirectories(host, layout),
-    isFenced(host, layout.service),
-    readMounts(host, layout),
-    realPath(host, layout.binDir),
-    layout.versionsDir === undefined ? '' : realPath(host, layout.versionsDir),
-    jobsEndWithLink(host),
-  ])
+  const [service, settings, running, dirs, fenced, mounts, programs, versions, jobsEnd, next] =
+    await Promise.all([
+      asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
+      asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
+        readSettings(host, layout),
+      ),
+      readRunningSettings(host, layout.dataDir),
+      readDataDirectories(host, layout),
+      isFenced(host, layout.service),
+      readMounts(host, layout),
+      realPath(host, layout.binDir),
+      layout.versionsDir === undefined ? '' : realPath(host, layout.versionsDir),
+      jobsEndWithLink(host),
+      attempt(() => readNextVersion({ remote: host, layout })),
+    ])
   const config = 'value' in settings ? settings.value : undefined
   const judged = judgeHost({
     host: host.name,
@@ -142,6 +145,7 @@ async function checkHost(
     // A unit may set some values, such as the name, and a file of variables the others.
     config: config && running ? new Map([...valuesOf(running), ...config]) : config,
     jobsEnd,
+    nextVersion: 'value' in next ? next.value : '',
     ...('value' in service && { service: service.value }),
     ...(fenced !== undefined && { fenced }),
     ...(mounts && { mounts }),

@@ -51,6 +51,8 @@ export interface CheckedHost {
   /** Real path of versionsDir, without links; missing without a versionsDir. */
   readonly versions?: string
   readonly dirs: DataDirectories
+  /** The version that the service will start; "" if unknown. */
+  readonly nextVersion: string
   /** True if the host kills jobs when the SSH connection ends. */
   readonly jobsEnd: boolean
   readonly config: ReadonlyMap<string, string> | undefined
@@ -127,7 +129,7 @@ function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedH
 }
 
 function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
-  const { cluster, layout, service, fenced, dirs, seen, facts } = hostSeen
+  const { cluster, layout, service, fenced, dirs, seen, nextVersion } = hostSeen
   const notByHand = `Do not start it by hand, because its data may be stale: ${askInspect(cluster)}`
   const view = seen.byName[member]
   const identity = dirs.inPlace?.identity
@@ -161,11 +163,11 @@ function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
       ],
     !bringsPrograms(layout) &&
       running !== '' &&
-      facts.etcd !== undefined &&
-      facts.etcd !== running && [
+      nextVersion !== '' &&
+      nextVersion !== running && [
         `etcd ${running}, which runs`,
-        `etcd ${facts.etcd} in ${layout.binDir}`,
-        'Correct binDir, or restart etcd.',
+        `etcd ${nextVersion} at its next start`,
+        'Install the running version again, or restart etcd.',
       ],
   ]
 }

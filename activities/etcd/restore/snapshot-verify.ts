@@ -1,13 +1,14 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import type { Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
-import { minorOf } from '../client/versions.ts'
+import { minorOf, oldest } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { readHostFacts } from '../host/facts.ts'
+import { readNextVersion } from '../upgrade/next-version.ts'
+import { readEtcdProgram } from '../upgrade/programs.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
@@ -53,8 +54,8 @@ export const snapshotVerify = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const layout = layoutOn(cluster, hostName)
     const host = context.host(hostName)
-    const [{ etcd: etcdVersion = '' }, { code, stdout, stderr }] = await Promise.all([
-      readHostFacts(host, layout),
+    const [etcdVersion, { code, stdout, stderr }] = await Promise.all([
+      readOldestVersion(host, layout),
       readOnce(context, host, [layout.binDir, path, sha256]),
     ])
     if (code !== 0 && code !== 85)
@@ -102,9 +103,18 @@ async function checkVersion(
   context: ActionContext,
 ) {
   const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-  const { etcd: etcdVersion = '' } = await readHostFacts(context.host(host), layout)
+  const etcdVersion = await readOldestVersion(context.host(host), layout)
   const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
   return { ok: why === '', why, etcdVersion }
+}
+
+/** The programs in binDir restore the data, and the service may start another etcd with it, as in a container. */
+async function readOldestVersion(remote: RemoteHost, layout: EtcdLayout): Promise<string> {
+  const [next, own] = await Promise.all([
+    readNextVersion({ remote, layout }),
+    readEtcdProgram(remote, layout.binDir),
+  ])
+  return oldest([next, own?.version ?? ''].filter(Boolean))
 }
 
 /** The output of the last successful verification on each host. */
