@@ -148,11 +148,19 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
     choice.path === ''
       ? `revision ${loss.revision} or later`
       : `revision ${loss.revision}, ${choice.keys} keys`
+  const hasRivals = survey.hosts.some(
+    ({ host, member, data }) => host !== choice.host && member !== '' && data === 'there',
+  )
   const bare = plan.hosts.filter((host) => planes.length > 0 && !planes.includes(host))
   return [
     way === 'survivor'
       ? `Rebuild the cluster from the data of ${choice.member} on ${choice.host}${loss.revision > 0 ? ` (${held})` : ''}.`
       : `Restore all members from ${loss.source}${point.path ? `. ${point.text}` : `, revision ${loss.revision}, taken at ${takenAt}.`}`,
+    way === 'survivor' &&
+      !choice.named &&
+      choice.path === '' &&
+      hasRivals &&
+      'If the data of another member proves to be newer once all have stopped, that is used.',
     planned && survey.lost && 'The quorum is lost, so there is no backup of the present.',
     !survey.lost &&
       'A backup of the present is taken first. Then all members stop, and serve nobody until they are restored.',
