@@ -21,7 +21,11 @@ export async function requireValidInputs(
   const { checkInputs, inputProblemsText } = await import('../../dsl/program/inputs.ts')
   const { warningsAround, warningsOfInputs } = await import('./warnings.ts')
   const checked = checkInputs(program.inputs, given, await knownNames(environment))
-  if (!checked.ok) throw new UsageError(`${inputProblemsText(checked.problems)}\nNothing was started.`)
+  if (!checked.ok) {
+    const lacksCluster = checked.problems.some(({ input }) => input === 'cluster' && !(input in given))
+    const hint = lacksCluster ? ' Name the cluster with -c NAME.' : ''
+    throw new UsageError(`${inputProblemsText(checked.problems)}\nNothing was started.${hint}`)
+  }
   const around = await warningsAround(program, environment)
   for (const warning of [...(forPlan ? [] : warnings), ...around, ...warningsOfInputs(program, given)])
     terminal.err(warning)
