@@ -66,6 +66,8 @@ export function judgeRun({ plan, outcome, changed, expected, achieved, before, a
   const said = plan.ready ? 'it could run' : 'it would be refused'
   if (changed.length > 0)
     return `The plan said ${said}, and the run ${outcome.end === 'stuck' ? 'got stuck' : 'failed'} after a change (${changed.slice(0, 3).join('; ')}): ${outcome.message}`
+  if (whyUnhealthy(before) === undefined && whyUnhealthy(after) !== undefined)
+    return `The run did not end well, and left the cluster unhealthy: ${sightText(after)}`
   if (plan.ready) return `The plan said ${said}, and the run was refused: ${outcome.message}`
   if (expected === 'ends well') return `The run was refused without need: ${outcome.message}`
   return undefined

@@ -203,7 +203,7 @@ export class Witness {
   }
 
   /** Returns lines about all that a run may change on the hosts, except backups and the files of its jobs. */
-  async footprint({ serving, listed }: Sight): Promise<string[]> {
+  async footprint({ serving, others, listed }: Sight): Promise<string[]> {
     const up = this.places.filter(({ machine }) => this.lab.state(machine) === 'up')
     const files = await Promise.all(
       up.map(async ({ machine, host, dataDir, walDir = dataDir, unit, configPath }) => {
@@ -213,7 +213,8 @@ export class Witness {
       }),
     )
     return [
-      ...serving.map(({ host, pid }) => `${host}: process ${pid} serves`),
+      // Behind a one-way cut, the same process serves at one moment and not at the next.
+      ...[...serving, ...others].map(({ host, pid }) => `${host}: process ${pid} answers`).toSorted(),
       ...listed.map((member) => JSON.stringify(member)),
       ...files.flat(),
     ]
