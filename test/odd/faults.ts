@@ -3,7 +3,6 @@ import {
   addMember,
   breakStart,
   certificatesOf,
-  changeAddresses,
   cut,
   damageDatabase,
   fillDatabase,
@@ -21,17 +20,11 @@ import {
   wipe,
 } from './injections.ts'
 import { mountData } from './oddities.ts'
-import type { Setup } from './setup.ts'
-import { github, manual } from './sources.ts'
-
-const etcd = (issue: number): string => github('etcd-io/etcd', issue)
-
-const hasMargin = ({ size }: Setup): boolean => size >= 3
-const ownMachines = ({ oneMachine }: Setup): boolean => !oneMachine
-const hasMarginOfMachines = (setup: Setup): boolean => hasMargin(setup) && ownMachines(setup)
+import { ofTheQuorum } from './quorum-faults.ts'
+import { hasMargin, hasMarginOfMachines } from './setup.ts'
+import { etcd, github, manual } from './sources.ts'
 
 const replacements = ['replace', 'replace-in-place', 'remove']
-const restores = ['recover', 'restore-snapshot']
 
 const ofOneMember: readonly Fault[] = [
   {
@@ -329,101 +322,6 @@ const troubles: readonly Fault[] = [
     inject: async (site) => site.writeInventory({ ...site.setup, auth: 'none' }),
     mend: async (site) => site.writeInventory(),
     remains: async ({ operator }) => !operator.inventoryText().includes('password'),
-  },
-]
-
-const ofTheQuorum: readonly Fault[] = [
-  {
-    name: 'all-stopped',
-    source: manual('op-guide/failures'),
-    breaks: 'quorum',
-    curedBy: [...restores, 'restore-survivor', 'restore-same-identity'],
-    inject: (site) => site.onMembers(stop),
-  },
-  {
-    name: 'power-loss',
-    source: etcd(14749),
-    breaks: 'quorum',
-    fits: ({ size }) => size >= 2,
-    curedBy: [...restores, 'restore-survivor', 'restore-same-identity'],
-    cause: /invalid database|database is damaged|damaged database/i,
-    inject: (site) => breakStart(site, site.majority, damageDatabase),
-  },
-  {
-    name: 'majority-off',
-    source: manual('op-guide/failures'),
-    breaks: 'quorum',
-    decides: ['boots'],
-    fits: hasMarginOfMachines,
-    curedBy: ['recover', 'restore-survivor', 'restore-same-identity'],
-    inject: (site) => switchOff(site, site.majority),
-    mend: switchOn,
-  },
-  {
-    name: 'majority-frozen',
-    decides: ['signals'],
-    source: etcd(13527),
-    breaks: 'quorum',
-    curedBy: ['recover'],
-    inject: (site) => site.onMembers(signal('STOP'), site.majority),
-    mend: (site) => site.onMembers(`${signal('CONT')} || true`, site.majority),
-  },
-  {
-    name: 'all-disks-full',
-    source: etcd(5518),
-    breaks: 'quorum',
-    fits: ownMachines,
-    cause: /no space|disk is full|full disk/i,
-    inject: (site) => fillDisks(site, site.members),
-    mend: freeDisks,
-  },
-  {
-    name: 'addresses-changed',
-    source: etcd(813),
-    breaks: 'quorum',
-    decides: ['client TLS', 'peer TLS', 'peer ports', 'listeners'],
-    fits: (setup) => hasMarginOfMachines(setup) && !setup.ipv6,
-    cause: /new addresses/,
-    shape: (setup) =>
-      Object.assign(setup, { clientTls: 'none', peerTls: 'none', peerListeners: () => ['0.0.0.0'] }),
-    inject: changeAddresses,
-  },
-  {
-    name: 'two-of-four',
-    source: etcd(5244),
-    breaks: 'quorum',
-    fits: ({ size }) => size === 3,
-    curedBy: ['recover', 'restore-survivor'],
-    async inject(site) {
-      await addMember(site)
-      await site.shell(site.victim, `${stop}; ${wipe}`)
-      // After a restart they answer only their peers.
-      if (site.pick % 2 === 1)
-        await site.onMembers(`${stop}; systemctl start --no-block "$unit"`, othersOf(site))
-    },
-  },
-  {
-    name: 'all-data-lost',
-    source: manual('op-guide/recovery'),
-    breaks: 'quorum',
-    destroys: true,
-    curedBy: restores,
-    inject: (site) => site.onMembers(`${stop}; ${wipe}`),
-  },
-  {
-    name: 'lost-under-alarm',
-    source: etcd(14497),
-    breaks: 'quorum',
-    decides: ['writes'],
-    destroys: true,
-    curedBy: restores,
-    shape: smallQuota,
-    async inject(site) {
-      await fillDatabase(site)
-      const { end, message } = await site.operator.run('etcd-backup', { cluster: site.lab.cluster })
-      if (end !== 'done') throw new Error(`The backup under the alarm failed: ${message}`)
-      await site.onMembers(`${stop}; ${wipe}`)
-    },
   },
 ]
 

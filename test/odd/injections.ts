@@ -24,6 +24,13 @@ exit 1`,
     places,
   )
 
+/** Restarts all members with other settings than their set-up has. */
+export async function restartWith(site: Site, more: (place: Place) => Record<string, string>): Promise<void> {
+  await site.onMembers(stop)
+  for (const place of site.members) await site.configure(place, more(place))
+  await site.onMembers('systemctl start --no-block "$unit"')
+}
+
 export async function switchOff(site: Site, places: readonly Place[]): Promise<void> {
   for (const { machine, host } of places) {
     await site.lab.kill(machine)

@@ -150,3 +150,7 @@ export const clientUrlsOf = (setup: Setup, place: Place, hosts = [setup.advertis
   hosts.flatMap((host) =>
     [place.clientPort, ...setup.clientPorts.slice(1)].map((port) => urlOf(setup.clientTls, host, port)),
   )
+
+export const hasMargin = ({ size }: Setup): boolean => size >= 3
+export const ownMachines = ({ oneMachine }: Setup): boolean => !oneMachine
+export const hasMarginOfMachines = (setup: Setup): boolean => hasMargin(setup) && ownMachines(setup)

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
-import { readCertificateExpiries, checkCertificateFiles } from '../config/certificates.ts'
+import { readCertificates, checkCertificateFiles } from '../config/certificates.ts'
 import { readRunningSettings } from '../config/running-etcd.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { valuesOf } from '../settings/settings-text.ts'
@@ -190,7 +190,7 @@ async function checkCertificates(
     { cluster, to, own: settings, model: { of: to, settings } },
     hosts,
   )
-  const ends = await readCertificateExpiries(host, layout, settings)
+  const ends = await readCertificates(host, layout, settings)
   return [
     ...wrong.map((problem) =>
       difference(

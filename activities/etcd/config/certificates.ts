@@ -72,19 +72,17 @@ async function peerTrust(
   ]
 }
 
-/** Returns the expiry dates of the certificates that etcd on a host uses. */
-export async function readCertificateExpiries(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  settings: Settings,
-): Promise<readonly { readonly path: string; readonly endMs: number }[]> {
-  if (!usesTls(layout, settings)) return []
-  const flags = ['cert-file', 'peer-cert-file', 'trusted-ca-file', 'peer-trusted-ca-file']
-  const paths = new Set(flags.flatMap((flag) => settings.get(flag) ?? []))
-  const ends = await Promise.all(
-    [...paths].map(async (path) => ({ path, endMs: expiryOf((await readTextOnHost(host, path)) ?? '') })),
-  )
-  return ends.flatMap(({ path, endMs }) => (endMs === undefined ? [] : [{ path, endMs }]))
+/** Returns the certificates that etcd on a host uses, each with the flags that name it. */
+export async function readCertificates(host: RemoteHost, layout: EtcdLayout, settings: Settings) {
+  const flags = usesTls(layout, settings) ? tlsPaths.filter((flag) => /(cert|ca)-file$/.test(flag)) : []
+  const files = [...new Set(flags.flatMap((flag) => settings.get(flag) || []))].map(async (path) => {
+    const pem = (await readTextOnHost(host, path)) ?? ''
+    const endMs = expiryOf(pem)
+    return endMs === undefined
+      ? []
+      : { path, pem, endMs, flags: flags.filter((flag) => settings.get(flag) === path) }
+  })
+  return (await Promise.all(files)).flat()
 }
 
 interface Sources {

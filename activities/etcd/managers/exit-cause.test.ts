@@ -9,6 +9,7 @@ const fatal = (error: string) => json('fatal', 'discovery failed', error)
 const running = json('info', 'Running: ')
 const busy = json('info', 'opened backend db')
 const signal = json('info', 'received signal; shutting down')
+const timeout = 'etcd.service: start operation timed out. Terminating.'
 const crc = fatal('walpb: crc mismatch')
 const noSnapshot = "failed to find database snapshot file (snap: snapshot file doesn't exist)"
 const judged = (...lines: readonly string[]) => judgeLog(lines.join('\n'))
@@ -68,6 +69,8 @@ test.each<[ExitCause, Remedy, ...string[]]>([
   ['panic', 'unknown', 'panic: runtime error: index out of range'],
   ['fatal', 'unknown', fatal('something new')],
   ['stopped', 'start', signal, json('fatal', 'listener failed', 'mux: server closed')],
+  ['notNotified', 'repair', json('info', 'ready to serve client requests'), timeout, signal],
+  ['startTimeout', 'start', busy, timeout, "etcd.service: Failed with result 'timeout'."],
   ['stopped', 'start', plain('N', 'pkg/osutil: received terminated signal, shutting down...')],
   ['otherCluster', 'unknown', json('warn', 'request cluster ID mismatch')],
   ['dataLocked', 'repair', json('info', 'db file is flocked by another process, or taking too long')],

@@ -39,7 +39,7 @@ export function unknownExit(why: string): LastStart {
 
 /** Returns true if etcd ended by itself or was killed. */
 export const hasFailed = ({ cause }: Pick<LastStart, 'cause'>): boolean =>
-  !['stopped', 'noEnd', 'unknown', 'otherCluster', 'dataLocked'].includes(cause)
+  !['stopped', 'startTimeout', 'noEnd', 'unknown', 'otherCluster', 'dataLocked'].includes(cause)
 
 /** Returns the lines of the latest start. */
 export const latestLines = (log: string): readonly string[] => startsIn(log).at(-1) ?? []
@@ -66,6 +66,8 @@ const logged = /^\{"level":|^\d{4}-\d\d-\d\d[T ]/
 const stop =
   /received signal; shutting down|received \w+ signal, shutting down|^Stopping .*\.\.\.$|^quorate: .*ExitCode=143/
 
+/** Source: systemd, `service_dispatch_timer` in src/core/service.c. */
+const timedOut = (line: string): boolean => line.includes(': start operation timed out')
 const removal = messagePattern('permanentlyRemoved')
 const otherCluster = messagePattern('clusterIdMismatch')
 
@@ -114,6 +116,10 @@ function endOf(lines: readonly string[]): (Found & { readonly index: number }) |
   const index = lines.findIndex((line) => stop.test(line) || isFailure(line))
   const [first, ...after] = index === -1 ? [] : lines.slice(index)
   if (first === undefined) return undefined
+  const before = lines.slice(0, index)
+  const timeout = before.slice(-5).find(timedOut)
+  if (timeout && stop.test(first) && before.some((each) => each.includes('ready to serve client requests')))
+    return { cause: 'notNotified', line: timeout, index }
   if (stop.test(first)) return { cause: 'stopped', line: first, index }
   const line = lastWords(lines[index - 1], first)
   const cause = causeIn(messageIn(line))
@@ -139,7 +145,9 @@ function troubleIn(lines: readonly string[]): Found | undefined {
   if (/db file is flocked by another process|holds the file lock/.test(last))
     return { cause: 'dataLocked', line: last }
   const mismatch = lines.slice(-20).findLast((line) => otherCluster.test(line))
-  return mismatch === undefined ? undefined : { cause: 'otherCluster', line: mismatch }
+  if (mismatch) return { cause: 'otherCluster', line: mismatch }
+  const timeout = lines.findLast(timedOut)
+  return timeout === undefined ? undefined : { cause: 'startTimeout', line: timeout }
 }
 
 /** Returns the message and the error of a line. The line may be cut off, so it is not parsed as JSON. */

@@ -51,7 +51,7 @@ export const exitCauses = {
   noProgram: {
     says: /Failed to (?:locate|execute) |Failed at step EXEC|status=203\/EXEC|exec format error|etcd: (?:command )?not found/i,
     remedy: 'repair',
-    text: 'The program etcd could not be run.',
+    text: 'The program etcd could not be run: it is missing, or the user of the service may not execute it.',
   },
   logNotCreated: {
     says: /failed to create WAL.*(?:permission denied|resource busy)/,
@@ -139,6 +139,14 @@ export const exitCauses = {
   killed: { says: /code=killed|ExitCode=137/, remedy: 'start', text: 'etcd was killed by a signal.' },
   panic: { says: /^(?:panic|fatal error): /, remedy: 'unknown', text: 'etcd crashed.' },
   fatal: { remedy: 'unknown', text: 'etcd ended with an error.' },
+  notNotified: {
+    remedy: 'repair',
+    text: 'systemd ended etcd after TimeoutStartSec, although it served: its notification did not arrive. With Type=notify, a wrapper must start etcd with exec, or the unit needs NotifyAccess=all.',
+  },
+  startTimeout: {
+    remedy: 'start',
+    text: 'systemd ended etcd, because it was not ready within TimeoutStartSec. That is usual without a quorum. Otherwise raise that limit.',
+  },
   stopped: { remedy: 'start', text: 'etcd was stopped on purpose.' },
   // Both sides log a mismatch, so the log does not tell whose data is wrong.
   otherCluster: { remedy: 'unknown', text: 'etcd and a peer belong to different clusters.' },

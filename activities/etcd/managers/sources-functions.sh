@@ -26,7 +26,7 @@ report_start() {
 }
 report_process() {
   find_etcd "$data" || return 1
-  part process ''; print_settings
+  part process "${process##*/}"; print_settings
   part user "$(awk '$1 == "Uid:" { u = $3 } $1 == "Gid:" { g = $3 }
     $1 == "Groups:" { for (i = 2; i <= NF; i++) all = all "," $i }
     END { print "--reuid=" u, "--regid=" g, "--groups=" g all }' "$process/status")"

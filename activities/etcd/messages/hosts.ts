@@ -68,6 +68,30 @@ export const ofHosts = {
     ({ host, name, from }: Host & { name: string; from: Hosts }) =>
       `${list(from)} cannot resolve ${name}, by which the members call ${host}. Add that name to DNS or to /etc/hosts there.`,
   ),
+  'peer-url-not-served': message(
+    'A member listens only on loopback, or with another scheme than its peer URL has.',
+    ({ member, host, urls, listens }: Host & { member: string; urls: Hosts; listens: Hosts }) =>
+      `The members call ${member} at ${list(urls)}, but listen-peer-urls on ${host} is ${list(listens)}. Make that setting match, and restart etcd there. Settings do not change the peer URLs in the membership: etcd-enable-tls and etcd-readdress do.`,
+  ),
+  'peer-ca-differs': message(
+    'A member and most others do not trust the same certificate authority.',
+    (
+      e: Host & { member: string } & Record<'certificate' | 'ca', string | undefined> &
+        Record<'rejectedBy' | 'rejected', Hosts>,
+    ) =>
+      sentences(
+        e.rejectedBy.length > 0 &&
+          `${e.certificate} on ${e.host} was not signed by the CA that ${they(e.rejectedBy, 'trusts', 'trust')}.`,
+        e.rejected.length > 0 &&
+          `${e.ca} on ${e.host} lacks the CA that signed the peer certificates of ${list(e.rejected)}.`,
+        `Give ${e.host} the CA of the other members and certificates from it, and restart etcd there.`,
+      ),
+  ),
+  'certificate-lacks-client-use': message(
+    'A certificate of a member is valid only for servers, and etcd also uses it as a client.',
+    ({ certificates, refusedBy }: Host & { certificates: Hosts; refusedBy: 'peers' | 'gateway' }) =>
+      `${they(certificates, 'is', 'are')} not valid for client authentication, so ${refusedBy === 'peers' ? 'the other members refuse its connections' : 'requests to the HTTP gateway (/v3) fail, while gRPC clients work'}. etcd needs the extended key usages serverAuth and clientAuth.`,
+  ),
   'next-start-fails': message(
     'A member runs, but its next start would fail or do harm.',
     ({ obstacle }: Host & { kind: string; obstacle: string }) => obstacle,

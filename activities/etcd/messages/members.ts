@@ -36,7 +36,7 @@ export const ofDownMembers = {
   'member-disk-full': down<{ freeBytes: number }>('etcd has no room to start.', () => 'Its disk is full.'),
   'member-start-fails': down(
     'The log shows a cause that another start would meet again.',
-    () => 'Fix the cause that the log names.',
+    () => 'Fix the cause that the log names, unless that has been done since.',
   ),
   'member-wrong-version': down<{ installed: string; expected: string }>(
     'The installed version does not fit the data or the cluster.',

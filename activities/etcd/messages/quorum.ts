@@ -55,9 +55,9 @@ export const ofQuorum = {
       `The data on ${list(hosts)} comes from a restore that did not finish. A start finishes it, and LOSES WHAT WAS WRITTEN AFTER ITS SNAPSHOT. The former data is in ${formerData.join('; ')}. To keep that instead, move the data directory away on each host, rename the former one to it, and run etcd-recover again.`,
   ),
   'quorum-needs-repair': lost<{ host: string; cause: string; detail: string }>(
-    'Enough members have their data, but a host or its settings prevent a start.',
+    'Enough members have their data, but a host or its settings keep a member from starting or from its peers.',
     ({ detail }) =>
-      `Nothing has to be lost. ${detail} If that cannot be repaired, run etcd-recover with way=survivor.`,
+      `Nothing has to be lost. Use etcd-recover with way=survivor only if the following cannot be repaired. ${detail}`,
   ),
   'quorum-members-disconnected': lost<{ hosts: Hosts; detail: string }>(
     'Enough members run, and elect no leader.',

@@ -8,8 +8,9 @@ import { whyNotMounted } from '../../host/inspect/not-mounted.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { readCertificateExpiries } from '../config/certificates.ts'
+import { readCertificates } from '../config/certificates.ts'
 import { whyLogElsewhere } from '../config/log-place.ts'
+import { readPeerMembership } from '../config/peer-membership.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { measureClockOffset } from '../host/facts.ts'
@@ -20,6 +21,7 @@ import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
 import { isFenced, readServiceState } from '../managers/manager.ts'
 import { readOwner } from '../managers/owner.ts'
 import { readDatabase } from '../restore/read-database.ts'
+import { urlsIn } from '../settings/urls.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
 
@@ -130,12 +132,16 @@ async function readClock(host: RemoteHost): Promise<Facts> {
 async function readConfiguration(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
   const settings = await readSettings(host, layout)
   if (settings === undefined) return {}
-  const [ends, walElsewhere] = await Promise.all([
-    readCertificateExpiries(host, layout, settings),
+  const [files, walElsewhere] = await Promise.all([
+    readCertificates(host, layout, settings),
     whyLogElsewhere(host, layout, settings),
   ])
   return {
-    certificates: ends.map(({ path, endMs }) => certificateSeen(path, endMs)),
+    certificates: files.map(({ path, endMs }) => certificateSeen(path, endMs)),
+    tls: Object.fromEntries(
+      files.flatMap(({ flags, path, pem }) => flags.map((flag) => [flag, { path, pem }])),
+    ),
+    listens: urlsIn(settings.get('listen-peer-urls')),
     advertised: settings.get('initial-advertise-peer-urls')?.split(',') ?? [],
     joinsAs: settings.get('initial-cluster-state') ?? 'new',
     walElsewhere,
@@ -145,6 +151,17 @@ async function readConfiguration(host: RemoteHost, layout: EtcdLayout): Promise<
 export function certificateSeen(path: string, endMs: number): CertificateSeen {
   const days = Math.floor((endMs - Date.now()) / 86_400_000)
   return { path, endsAt: new Date(endMs).toISOString(), days }
+}
+
+/** Reads the peer URLs of a member that runs and answers no client, as after a start without a quorum. */
+export async function readCalledAt(
+  context: ActionContext,
+  cluster: Cluster,
+  seen: ObservedHost,
+): Promise<Facts> {
+  if (seen.member === '' || seen.service !== 'running' || seen.status) return {}
+  const members = await readPeerMembership(context.host(seen.host), layoutOn(cluster, seen.host))
+  return { calledAt: members?.find(({ name }) => name === seen.member)?.peerUrls ?? [] }
 }
 
 /** Reads how far the data of a host has come: from its files if etcd is stopped, else the time when it lost its leader. */

@@ -131,7 +131,12 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly open: 'yes' | 'no' | 'unknown'
   /** USER:GROUP that must own its data. */
   readonly owner: string
-  /** Its settings initial-advertise-peer-urls and initial-cluster-state. */
+  /** Its certificates by the flags that name them. */
+  readonly tls: Readonly<Record<string, Readonly<Record<'path' | 'pem', string>>>>
+  /** Its peer URLs in the membership, if it tells them only to its peers. */
+  readonly calledAt: readonly string[]
+  /** Its settings listen-peer-urls, initial-advertise-peer-urls and initial-cluster-state. */
+  readonly listens: readonly string[]
   readonly advertised: readonly string[]
   readonly joinsAs: string
   /** Why the settings have the write-ahead log elsewhere than the inventory. */
@@ -188,6 +193,9 @@ export const unknownHost: ObservedHost = {
   clockOffsetMs: 0,
   clockWithinMs: -1,
   certificates: [],
+  tls: {},
+  calledAt: [],
+  listens: [],
   advertised: [],
   joinsAs: '',
   walElsewhere: '',

@@ -8,7 +8,7 @@ import { hostsOf } from '../client/pool.ts'
 import { podManifestOf } from '../managers/static-pod.ts'
 import { lookAtAddresses, placesAfter } from '../readdress/look.ts'
 import { observeDatabases } from './databases.ts'
-import { observeHost, readStoppedData } from './host.ts'
+import { observeHost, readCalledAt, readStoppedData } from './host.ts'
 import { observeMembers, readOwnCertificates } from './members.ts'
 import { findMoves } from './moves.ts'
 import { observeNetwork } from './network.ts'
@@ -50,11 +50,12 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
   const { etcd, quorum } = members
   const isLost = quorum.lost !== 'no'
   const examine = async (host: ObservedHost) => {
-    const [started, data] = await Promise.all([
+    const [started, data, urls] = await Promise.all([
       details || isLost ? examineStart(context, cluster, host, etcd) : host,
       details && !isLost ? {} : readStoppedData(context, cluster, host),
+      isLost ? readCalledAt(context, cluster, host) : {},
     ])
-    return { ...started, ...data }
+    return { ...started, ...data, ...urls }
   }
   const detailed = details ? before : []
   const [hosts, readdressed, network, running, space, plane] = await Promise.all([

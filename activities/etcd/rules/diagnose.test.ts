@@ -119,6 +119,30 @@ test.each<[string, Sample, string, string]>([
     'person etcd-recover acknowledgeUnreachable=h1,h2,h3',
   ],
   [
+    'the peers are called without TLS, and listen with it',
+    twoDown(
+      { listens: ['https://0.0.0.0:2380'], calledAt: ['http://h:2380'] },
+      { member: { ...leaderless.member, 'etcd-2': { ...down, peerUrls: [] } } },
+    ),
+    'quorum-needs-repair',
+    'person',
+  ],
+  [
+    'a member listens for its peers on loopback',
+    oneDown(
+      { listens: ['http://127.0.0.1:2380'] },
+      { member: { 'etcd-2': { ...down, peerUrls: ['http://h2:2380'] } } },
+    ),
+    'peer-url-not-served',
+    'person',
+  ],
+  [
+    'the file of a certificate is empty',
+    oneDown({ ...stopped, ...obstacle('certificate') }),
+    'member-start-blocked',
+    `person ${start}`,
+  ],
+  [
     'the members need a password',
     { ...leaderless, quorum: { lost: 'unknown', recoverable: false } },
     'quorum-unknown',
@@ -282,7 +306,7 @@ test.each<[string, Sample, string, string]>([
     'its port is taken',
     oneDown({ ...died('address already in use'), ...obstacle('port') }),
     'member-start-blocked',
-    'person',
+    `person ${start}`,
   ],
   ['its port is free again', oneDown(died('address already in use')), 'member-stopped', `run ${start}`],
   [
@@ -296,7 +320,7 @@ test.each<[string, Sample, string, string]>([
     'etcd looks elsewhere',
     oneDown({ ...wiped, ...obstacle('other-data') }),
     'member-start-blocked',
-    'person',
+    `person ${start}`,
   ],
   ['it hangs', oneDown({}), 'member-hangs', `person ${replace}h4`],
   [

@@ -5,6 +5,7 @@ import type { Observation } from '../observe/observation.ts'
 import { judgeDisks, judgeHosts, judgeNextStart } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
+import { judgePeering } from './peers.ts'
 import { judgeSpace } from './quota.ts'
 import { decideRecovery, judgeSplit } from './recovery.ts'
 import { confirming } from './replacement.ts'
@@ -52,13 +53,11 @@ function withoutQuorum(seen: Observation): readonly RuleFinding[] {
   const { finding } = decideRecovery(seen)
   const isOther = ({ code }: RuleFinding) =>
     code !== 'certificates-expire' || finding.code !== 'quorum-certificates-expired'
-  const ended = seen.hosts.filter(
-    (host) => host.member !== '' && hasEnded(host) && host.host !== finding.evidence['host'],
-  )
+  const others = seen.hosts.filter(({ member, host }) => member !== '' && host !== finding.evidence['host'])
   return [
     ...judgeDisks(seen),
     finding,
-    ...ended.map((host) => judgeEnded(seen, host)),
+    ...others.flatMap((host) => (hasEnded(host) ? judgeEnded(seen, host) : (judgePeering(seen, host) ?? []))),
     ...seen.hosts.flatMap(judgeNextStart),
     ...judgeHosts(seen).filter(isOther),
   ]

@@ -2,7 +2,7 @@ import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { expiry } from '../messages/hosts.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
-import { renewCertificates } from './member-down.ts'
+import { judgeClientUse, renewCertificates } from './peers.ts'
 import { isFull, leastBytes, obstacleOf, segmentBytes } from './standing.ts'
 
 /** Judges the hosts and the network between them. */
@@ -10,6 +10,7 @@ export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
   ...seen.hosts.flatMap((host) => judgeReach(seen, host) ?? []),
   ...seen.hosts.flatMap((host) => judgeNetwork(seen, host) ?? []),
   ...judgeCertificates(seen),
+  ...[judgeClientUse(seen.hosts, 'gateway') ?? []].flat(),
   ...judgeSpeed(seen),
   ...judgeClocks(seen.hosts),
 ]

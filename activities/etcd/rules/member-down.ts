@@ -3,6 +3,7 @@ import { type RuleFinding, found } from '../messages/explain.ts'
 import type { Ended } from '../messages/members.ts'
 import { afterRepair, ifRepairFails, type Proposal, run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
+import { judgePeering, renewCertificates } from './peers.ts'
 import { replacements } from './replacement.ts'
 import { blockers, hasEnded, isFull, obstacleOf, standingOf } from './standing.ts'
 
@@ -30,6 +31,8 @@ export function judgeSilent(seen: Observation, view: MemberView, host: ObservedH
   if (hasEnded(host)) return judgeEnded(seen, host)
   const fault = seen.running.find((each) => each.host === host.host)?.cause
   if (fault) return found('member-process-fault', { ...on, fault })
+  const apart = judgePeering(seen, host)
+  if (apart) return apart
   const silent = {
     ...on,
     service: host.service,
@@ -46,8 +49,6 @@ export function troubleOf({ running }: Observation, host: ObservedHost): string 
   const certificates = host.obstacles.filter(({ kind }) => kind === 'certificate').map(({ text }) => text)
   return [cause, ...certificates].join(' ').trim() || warnings || undefined
 }
-
-export const renewCertificates = afterRepair(run('etcd-renew-certificates', { certificates: 'DIRECTORY' }))
 
 export const renewal = (...hosts: readonly ObservedHost[]): readonly Proposal[] =>
   hosts.some((host) => obstacleOf(host, 'certificate')?.breaks) ? [renewCertificates] : []
@@ -80,6 +81,9 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
   return found('member-stopped', { ...ended, fencedBy }, ...start)
 }
 
+export const hasExpired = ({ certificates }: ObservedHost): boolean =>
+  certificates.some(({ days }) => days < 0)
+
 export const whyUnknown = ({ dataError, unknown }: ObservedHost): string => dataError || unknown.join(' ')
 
 function judgeRepair(
@@ -102,7 +106,7 @@ function judgeRepair(
     return found(
       'member-start-blocked',
       { ...ended, obstacles: all.map(({ text }) => text).join(' ') },
-      ...renewal(host),
+      ...(hasExpired(host) ? renewal(host) : start),
     )
   if (lastStart.cause === 'v2Content') return found('member-v2-data', ended, ...start)
   const expected = etcd.newestVersion

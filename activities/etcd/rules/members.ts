@@ -3,6 +3,7 @@ import { type RuleFinding, found } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
 import { judgeSilent, renewal, troubleOf } from './member-down.ts'
+import { judgePeering } from './peers.ts'
 import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
 
@@ -55,7 +56,11 @@ function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost)
     return found('member-corrupt', { ...on, reason, why }, ...replace)
   if (view.stray) return found('member-diverged', { ...on, why }, ...replace)
   if (obstacleOf(host, 'log-deleted')) return found('member-wal-deleted', on, ...replace)
-  return view.healthy ? [] : found('member-unhealthy', { ...on, reason, why, detail: troubleOf(seen, host) })
+  if (view.healthy) return []
+  return (
+    judgePeering(seen, host) ??
+    found('member-unhealthy', { ...on, reason, why, detail: troubleOf(seen, host) })
+  )
 }
 
 /** No member can join or return while the others accept no connection, so this comes before all other members. */

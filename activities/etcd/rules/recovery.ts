@@ -3,7 +3,8 @@ import type { Lost } from '../messages/quorum.ts'
 import { afterRepair, ifRepairFails, run, type RunProposal } from '../messages/remedies.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
-import { judgeEnded, renewal, renewCertificates, troubleOf, whyUnknown } from './member-down.ts'
+import { judgePeering, renewCertificates } from './peers.ts'
+import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
 import { confirming } from './replacement.ts'
 import { clusterOn, type HostStanding, standingOf } from './standing.ts'
 
@@ -74,8 +75,6 @@ export function judgeSplit({ cluster, etcd, hosts }: Observation): RuleFinding {
   return found('cluster-split', { cluster, clusters })
 }
 
-const hasExpired = ({ certificates }: ObservedHost): boolean => certificates.some(({ days }) => days < 0)
-
 /** Finds a cause that keeps so many members apart that the others are no quorum. */
 function judgeCommonCause(
   seen: Observation,
@@ -98,14 +97,23 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   const [running, stopped] = [hostsThat(seen, 'runs'), hostsThat(seen, 'startable')]
   const [broken] = hostsThat(seen, 'repair')
   const start = run('etcd-recover', confirming(seen.hosts))
-  if (broken && running.length + stopped.length < lost.quorum) {
-    const cause = judgeEnded(seen, broken)
-    const evidence = { ...lost, host: broken.host, cause: cause.code, detail: messageOf(cause) }
-    // A repair does not change the log, so the same cause would be found again.
-    const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
-    return { way: 'none', finding: found('quorum-needs-repair', evidence, ...cause.remedies, forced) }
+  const repair = (
+    host: ObservedHost,
+    cause: RuleFinding,
+    ...more: readonly RunProposal[]
+  ): RecoveryDecision => {
+    const evidence = { ...lost, host: host.host, cause: cause.code, detail: messageOf(cause) }
+    return { way: 'none', finding: found('quorum-needs-repair', evidence, ...cause.remedies, ...more) }
   }
+  // A repair does not change the log, so the same cause would be found again.
+  const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
+  if (broken && running.length + stopped.length < lost.quorum)
+    return repair(broken, judgeEnded(seen, broken), forced)
   if (stopped.length === 0) {
+    for (const host of running) {
+      const cause = judgePeering(seen, host)
+      if (cause) return repair(host, cause)
+    }
     const detail = [...new Set(running.flatMap((host) => troubleOf(seen, host) ?? []))].join(' ')
     const evidence = { ...lost, hosts: names(running), detail }
     return { way: 'none', finding: found('quorum-members-disconnected', evidence, ...renewal(...running)) }

@@ -85,6 +85,7 @@ const script = (text: string): SourceText => ({ kind: 'script', where: '/bin/run
 const installed = (version: string): Partial<StartSources> => ({
   program: { path: '/bin/etcd', version },
   running: {
+    pid: '7',
     settings: new Map(),
     inContainer: false,
     user: '',
@@ -92,6 +93,11 @@ const installed = (version: string): Partial<StartSources> => ({
     olderThanConfig: false,
   },
 })
+
+const starting = (changes: Record<string, string> = {}): Host => {
+  const unit = { Type: 'notify', NotifyAccess: 'main', SubState: 'start', MainPID: '6', ...changes }
+  return { sources: { ...installed('3.6.5'), unit: new Map(Object.entries(unit)) } }
+}
 
 test.each<[string, Host, string]>([
   ['a variable', { file: 'ETCD_FORCE_NEW_CLUSTER=1' }, path],
@@ -128,6 +134,8 @@ test.each<[string, Host, string]>([
 
 test.each<[string, Host]>([
   ['nothing has changed', {}],
+  ['etcd is the main process of a unit that starts', starting({ MainPID: '7' })],
+  ['systemd waits for ever', starting({ TimeoutStartUSec: 'infinity' })],
   ['force-new-cluster is off', { file: 'ETCD_FORCE_NEW_CLUSTER=false' }],
   ['force-new-cluster is a comment', { file: '#ETCD_FORCE_NEW_CLUSTER=true' }],
   ['force-new-cluster was removed after the start', { runsWith: ['ETCD_FORCE_NEW_CLUSTER=true'] }],
@@ -178,6 +186,7 @@ test.each<[string, Host, string]>([
   ['a name to listen on', { file: 'ETCD_LISTEN_METRICS_URLS=http://h1:2381' }, 'breaks refused-setting'],
   ['a masked unit', { sources: { unit: new Map([['LoadState', 'masked']]) } }, 'breaks fence'],
   ['a changed unit', { sources: { unit: new Map([['NeedDaemonReload', 'yes']]) } }, 'breaks service'],
+  ['a wrapper that hides the notification', starting(), 'breaks notify'],
   ['a missing file', { sources: { missing: ['/etc/b'] } }, 'breaks config'],
   ['a missing program', { sources: { notRunnable: ['/bin/etcd'] } }, 'breaks program'],
   ['an older program', { sources: installed('3.5.21') }, 'breaks program'],

@@ -75,6 +75,12 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
         'If it should, lift the fence with the action service.enable.',
       ),
     running?.outsideUnit !== undefined && outsideUnit(host, name, running.outsideUnit),
+    isNeverReady(sources) &&
+      breaks(
+        'notify',
+        `systemd on ${host} will end etcd after TimeoutStartSec: ${name} has Type=notify, and etcd is not its main process.`,
+        'Start etcd with exec in the wrapper, or set NotifyAccess=all. Then restart it.',
+      ),
     unit.get('NeedDaemonReload') === 'yes' &&
       breaks(
         'service',
@@ -96,6 +102,15 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
     ),
   ].filter((finding) => finding !== false)
 }
+
+/** systemd accepts READY=1 only from the main process. Source: systemd.service(5), `NotifyAccess`. */
+const isNeverReady = ({ unit, running }: StartSources): boolean =>
+  running !== undefined &&
+  !running.inContainer &&
+  running.outsideUnit === undefined &&
+  ['Type', 'NotifyAccess', 'SubState'].map((name) => unit.get(name)).join() === 'notify,main,start' &&
+  ![running.pid, '0'].includes(unit.get('MainPID') ?? '0') &&
+  unit.get('TimeoutStartUSec') !== 'infinity'
 
 export const outsideUnit = (host: string, unit: string, pid: string): StartFinding =>
   breaks(
@@ -236,6 +251,8 @@ function fileProblem(
   if (state === 'missing') return ['is missing, so etcd cannot start there', 'Put it back.']
   if (state === 'unreadable')
     return ["cannot be read by etcd's user, so etcd cannot start there", 'Correct its owner or mode.']
+  if (state === 'noKey')
+    return ['contains no private key in PEM format, so etcd cannot start there', 'Put the key back.']
   if (state === 'otherKey')
     return ['is not the key of its certificate, so etcd cannot start there', 'Replace one of them.']
   if (!/(cert|ca)-file$/.test(flag)) return undefined

@@ -58,6 +58,7 @@ fits() {
 while [ "$#" -gt 0 ]; do
   if [ ! -e "$1" ]; then echo 'file missing'
   elif ! may -r "$1"; then echo "file unreadable $(closed_above "$1")"
+  elif [ -n "$2" ] && [ -f "$1" ] && ! grep -q 'BEGIN .*PRIVATE KEY' "$1"; then echo 'file noKey'
   elif ! fits "$1" "$2"; then echo 'file otherKey'
   else
     echo 'file readable'

@@ -11,7 +11,7 @@ export interface TlsFile {
 
 export interface SeenTlsFile extends TlsFile {
   /** `otherKey`: the key does not belong to its certificate. */
-  readonly state: 'missing' | 'unreadable' | 'otherKey' | 'readable'
+  readonly state: 'missing' | 'unreadable' | 'noKey' | 'otherKey' | 'readable'
   /** The directory on its path that etcd's user cannot enter, or "". */
   readonly behind: string
   /** The certificates in the file. Keys never leave the host. */
@@ -62,7 +62,7 @@ export async function readStartFiles(
   return {
     tls: tls.map((file, index) => {
       const [, state, behind = '', pem = ''] = /^(\w+) ?([^\n]*)\n(.*)$/s.exec(parts[index] ?? '') ?? []
-      const known = (['missing', 'unreadable', 'otherKey'] as const).find((each) => each === state)
+      const known = (['missing', 'unreadable', 'noKey', 'otherKey'] as const).find((each) => each === state)
       return { ...file, state: known ?? 'readable', behind, pem }
     }),
     unwritable: /^unwritable (.*)$/m.exec(head)?.[1] ?? '',

@@ -24,6 +24,7 @@ export type StartFindingKind =
   | 'service'
   | 'closed'
   | 'outside'
+  | 'notify'
   | 'log-deleted'
   | 'fence'
   | 'config'

@@ -32,6 +32,7 @@ export interface StartSources {
 }
 
 interface RunningEtcd {
+  readonly pid: string
   readonly settings: ReadonlyMap<string, Found>
   /** True if the process has another root directory than the host. */
   readonly inContainer: boolean
@@ -68,7 +69,8 @@ function startSourcesIn(output: string, startArguments: string): StartSources {
   const [program] = all('program')
   const [user] = all('user')
   const [outside] = all('outside')
-  const settings = processSettings(all('process')[0]?.text ?? '')
+  const [{ where: pid, text: started } = { where: '', text: '' }] = all('process')
+  const settings = processSettings(started)
   const properties = (all('properties')[0]?.text ?? '').matchAll(/^(\w+)=(.*)$/gm)
   return {
     texts: [
@@ -84,6 +86,7 @@ function startSourcesIn(output: string, startArguments: string): StartSources {
     ...(program && { program: { path: program.where, version: versionIn(program.text) } }),
     ...(settings && {
       running: {
+        pid,
         settings,
         inContainer: all('container').length > 0,
         ...(outside && { outsideUnit: outside.where }),

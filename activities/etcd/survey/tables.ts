@@ -56,7 +56,7 @@ export function memberLines({ etcd, databases, hosts }: Observation): string[] {
                 ? `${percent(database.sizeBytes, database.quotaBytes)} of ${bytesText(database.quotaBytes)}`
                 : '?',
             ]
-          : [onDisk < 0 ? '?' : bytesText(onDisk), '?', '?']),
+          : [onDisk < 0 ? '?' : `${bytesText(onDisk)} on disk`, '?', '?']),
       ]
     }),
   )

@@ -7,7 +7,7 @@
 unit=$1
 . ../sources-functions.sh
 
-seen=$(systemctl show --property=LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
+seen=$(systemctl show --property=Type,NotifyAccess,SubState,MainPID,TimeoutStartUSec,LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
 part properties ''; printf '%s\n' "$seen"
 part words 'the environment of systemd (systemctl show-environment)'
 systemctl show-environment | sed -n 's/^ETCD_/+ETCD_/p'
