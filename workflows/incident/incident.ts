@@ -70,6 +70,9 @@ export class Incident {
   /** Says what has started without a person, and why. */
   alone: string | undefined
   readonly #done: Cure[] = []
+  readonly #failed: Cure[] = []
+  /** The failure of the last run. It ends the incident unless the next diagnosis finds a fault. */
+  #failure: Error | undefined
   #asked: (Offer & { readonly sinceMs: number }) | undefined
   /** Why the last plan was not carried out. */
   #note: readonly string[] = []
@@ -119,6 +122,8 @@ export class Incident {
     if (seen === undefined) return undefined
     const isKnown = this.seen === undefined && seen.state === this.#request.knownState
     this.seen = seen
+    if (this.#failure && seen.healthy) throw this.#failure
+    this.#failure = undefined
     if (isKnown)
       return {
         outcome: 'nothingFound',
@@ -127,7 +132,14 @@ export class Incident {
       }
     this.#hadFault ||= !seen.healthy && seen.state !== ''
     const [hadFault, followsAlerts] = [this.#hadFault, this.#followsAlerts]
-    const finding = respondTo(seen, { target, alerts, done: this.#done, hadFault, followsAlerts })
+    const finding = respondTo(seen, {
+      target,
+      alerts,
+      done: this.#done,
+      failed: this.#failed,
+      hadFault,
+      followsAlerts,
+    })
     if (finding.kind === 'over') return finding
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
@@ -326,15 +338,22 @@ export class Incident {
     const { thread = session.identity.id } = memoOf()
     let end: CureEnd | undefined
     this.runs.push(id)
-    await this.board.step('run', `run ${id}`, async () => {
-      void runCure(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
-      await condition(() => end !== undefined || session.cancelRequested)
-      if (end === undefined)
-        throw cancelled(`Cancelled. The run ${id} goes on: cancel it too, if it should stop.`)
-      if (end.kind === 'failed') throw failure('RunFailed', `The run ${id} did not end well: ${end.why}`)
-    })
+    await this.board
+      .step('run', `run ${id}`, async () => {
+        void runCure(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
+        await condition(() => end !== undefined || session.cancelRequested)
+        if (end === undefined)
+          throw cancelled(`Cancelled. The run ${id} goes on: cancel it too, if it should stop.`)
+        if (end.kind === 'failed') throw failure('RunFailed', `The run ${id} did not end well: ${end.why}`)
+      })
+      .catch((error: Error) => {
+        if (end?.kind !== 'failed' || this.#followsAlerts) throw error
+        this.#failure = error
+        this.#failed.push(planned.cure)
+        this.#note = [error.message]
+      })
     if (end?.kind === 'refused') this.#note = [`The run ${id} did not begin: ${end.why}`]
-    else this.#done.push(planned.cure)
+    else if (end?.kind === 'done') this.#done.push(planned.cure)
   }
 
   /** Waits for news, for a cancel, or until a run has released its lock. Returns false after the time. */

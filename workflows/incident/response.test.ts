@@ -49,6 +49,9 @@ test.each<[string, Diagnosis, readonly string[], Partial<AlertSituation>]>([
   ['etcd-start-members', down, ['BackupOld'], { ...ruled, done: [{ runbook: 'own', inputs: {} }] }],
   ['resolved', down, [], { followsAlerts: true }],
   ['cured', broken, [], { done: [start], followsAlerts: true }],
+  ['person', down, ['etcdMembersDown'], { failed: [start] }],
+  ['etcd-start-members', down, ['BackupOld'], { ...ruled, failed: [{ runbook: 'own', inputs: {} }] }],
+  ['resolved', well, ['etcdMembersDown'], { failed: [start] }],
   // A cure must end its finding.
   [
     'other',

@@ -18,6 +18,8 @@ export interface AlertSituation {
   readonly alerts: readonly Alert[]
   /** The cures that were carried out. */
   readonly done: readonly Cure[]
+  /** The cures whose runs have failed. */
+  readonly failed?: readonly Cure[]
   /** An earlier diagnosis of the incident has found a fault. */
   readonly hadFault?: boolean
   /** Set for an incident that began before findings: it ends when its alerts do, and knows one cure. */
@@ -36,7 +38,7 @@ const ofSpace = new Set(['database-near-quota', 'database-fragmented', 'quota-to
 
 /** Decides what follows from a diagnosis. An alert is called false only if the diagnosis has measured its subject. */
 export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResponse {
-  const { target, alerts, done, hadFault = false, followsAlerts = false } = situation
+  const { target, alerts, done, failed = [], hadFault = false, followsAlerts = false } = situation
   const { healthy, summary, databases } = seen
   const state = healthy ? [summary] : [summary, ...seen.advice]
   const over = (outcome: IncidentOutcome, first: string, ...more: readonly string[]): AlertResponse => ({
@@ -50,7 +52,7 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
     target.runbook === undefined ? undefined : { runbook: target.runbook, inputs: target.inputs ?? {} }
   // A cure that has run and left its finding is not offered again.
   const untried = (cures: readonly Cure[]) =>
-    cures.filter((cure) => !done.some((one) => isSameCure(one, cure)))
+    cures.filter((cure) => ![...done, ...failed].some((one) => isSameCure(one, cure)))
   const offer = (cures: readonly Cure[], ...more: readonly string[]): AlertResponse =>
     cures.length > 0
       ? { kind: 'cure', cures, lines: [...state, ...more] }
@@ -66,6 +68,8 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
       ...sizes,
       ...(healthy ? seen.advice.slice(0, 3) : []),
     )
+  if (healthy && failed[0])
+    return over('resolved', `The fault is over, although ${failed[0].runbook} has failed.`)
   if (alerts.length === 0 && (healthy || followsAlerts))
     return over('resolved', 'The alert is resolved. Nothing was started.')
   const needsSpace =
@@ -86,7 +90,7 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
       ...sizes,
       'If it goes on, check its rule, and that Prometheus reaches every member.',
     )
-  if (ruled && ran.length === 0 && alerts.length > 0) return offer([ruled])
+  if (ruled && ran.length + failed.length === 0 && alerts.length > 0) return offer([ruled])
   const others = followsAlerts ? [] : (seen.findings[0]?.cures.slice(1) ?? [])
   const cures = untried(seen.cure ? [seen.cure, ...others] : [])
   if (cures.length > 0 || !healthy) return offer(cures)
