@@ -125,10 +125,13 @@ class MemberChannel implements Channel {
       if (!(error instanceof EtcdError) || !onlyReads(method, request)) throw error
       const late = error.code === 'noAnswerInTime'
       const askedOnHost = late && used.route !== 'direct'
-      const mayBeSlow = askedOnHost ? error.silence === 'frozen' : late
+      // A host that pauses as a whole gives no answer over SSH either.
+      const mayBeSlow = late && error.silence !== 'refused'
       const waits = mayBeSlow && options.patient === true && !isRetry && this.#hasPatience()
       // One silence may be a pause of the worker itself, so a second one must confirm it.
-      const doubts = askedOnHost ? mayBeSlow && !wasSilent && !isRetry : error.silence === 'unknown'
+      const doubts = askedOnHost
+        ? error.silence === 'frozen' && !wasSilent && !isRetry
+        : error.silence === 'unknown'
       if (!waits && !(doubts && used.abandoned && (!late || isShort(options)))) throw error
       const next = await this.#connect(method, options, waits ? 'any' : 'host')
       if ('silence' in next) throw error.judged(next.silence, next.fromHost)

@@ -1,8 +1,12 @@
-import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { eventually } from '../../../test/support/until.ts'
+import { openChannel } from './channel.ts'
+import { etcdEndpoint } from './endpoint.ts'
 import { createEtcdPool } from './pool.ts'
 import { sweep } from './sweep.ts'
+import { createDialer, type MemberDialer } from './way.ts'
 
 let etcd: EtcdProcesses
 const pool = createEtcdPool()
@@ -38,6 +42,29 @@ test('a leader that pauses is slow and not down, and all answers are from after 
   const paused = seats.find(({ host }) => host === leader)
   expect(paused).toMatchObject({ retried: true, reads: true, clusterVersion: '3.6.0' })
   expect(paused?.answerMs).toBeGreaterThan(1000)
+}, 60_000)
+
+test('a read through SSH is retried if the whole host pauses, and SSH with it', async () => {
+  const { url } = pool.cluster(cluster()).endpoint('a')
+  const direct = createDialer(url)
+  const way: MemberDialer = {
+    connect: async (ms) => ({ ...(await direct.connect(ms)), route: 'forwarding' }),
+    connectFromHost: async () => ({ silence: 'unknown' }),
+    noteAnswer: () => undefined,
+  }
+  const channel = openChannel({ host: 'a', url, way })
+  const endpoint = etcdEndpoint({
+    host: 'a',
+    url,
+    channel,
+    clusterVersion: async () => undefined,
+    timeouts: timeoutsOf(cluster()),
+  })
+  await endpoint.status()
+  const resume = jest.fn(() => etcd.signal('a', 'SIGCONT'))
+  etcd.signal('a', 'SIGSTOP')
+  await endpoint.status({ onRetry: resume }).finally(() => (channel.close(), etcd.signal('a', 'SIGCONT')))
+  expect(resume).toHaveBeenCalledTimes(1)
 }, 60_000)
 
 test('a member without a leader ends the second try of a read at once', async () => {
