@@ -288,7 +288,7 @@ export type EndType =
 export interface FailureDetails {
   /** The step that failed. */
   readonly step?: string
-  /** Set if that step was refused; see `StepProblem`. */
+  /** Set if that step or the start was refused; see `StepProblem`. */
   readonly code?: string
   /** Summaries of steps. Above 100, the last one of a list counts the rest. */
   readonly done?: readonly string[]

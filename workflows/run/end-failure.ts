@@ -2,11 +2,13 @@ import { ActivityFailure, ApplicationFailure } from '@temporalio/common'
 import { ContinueAsNew, isCancellation } from '@temporalio/workflow'
 import type { EndType, FailureDetails } from '../contract/run-api.ts'
 import { withoutStack } from '../decisions/update-argument.ts'
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** The failure that a run ends with. Clients read its type, people its message. */
 export function failure(type: EndType, message: string, details: FailureDetails = {}): ApplicationFailure {
-  return withoutStack(ApplicationFailure.create({ message, type, nonRetryable: true, details: [details] }))
+  const coded = type === 'InputError' ? { code: 'invalid-input' satisfies RefusalCode, ...details } : details
+  return withoutStack(ApplicationFailure.create({ message, type, nonRetryable: true, details: [coded] }))
 }
 
 /**
