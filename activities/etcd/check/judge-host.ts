@@ -64,7 +64,9 @@ export interface CheckedHost {
 export function judgeHost(host: CheckedHost): readonly Difference[] {
   const member = memberOn(host.cluster, host.host)
   const coded = (code: keyof typeof ofInventory, all: readonly Found[]) =>
-    all.flatMap((one) => (one ? difference(code, { host: host.host }, ...one) : []))
+    all.flatMap((one) =>
+      one ? { ...difference(code, { host: host.host }, ...one), member: member ?? '' } : [],
+    )
   return [
     ...coded('inventory-host-differs', ofAnyHost(host)),
     ...(member === undefined

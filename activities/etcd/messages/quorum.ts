@@ -76,7 +76,7 @@ export const ofQuorum = {
   'quorum-data-lost': lost<
     Record<'usable' | 'empty' | 'unreachable' | 'expired', Hosts> & { failures: string }
   >(
-    'Too few members have usable data. The cluster has to be restored from a survivor or a backup.',
+    'Too few members can be reached and have usable data. The cluster has to be restored from a survivor or a backup.',
     ({ usable, empty, unreachable, expired, failures }) =>
       sentences(
         usable.length > 0 && `Only ${list(usable)} can still run.`,

@@ -22,3 +22,9 @@ test('knows the warnings of etcd 3.4 in the journal', () => {
   const log = `etcd Version: 3.4.23\n${'raft.node: 7ed9 lost leader\n'.repeat(3)}${refused}\n${refused}\n`
   expect(warningsIn('h2', log)).toBe(`The log on h2 repeats "${refused}".`)
 })
+
+test('says when a warning was last logged, because its cause may be over', () => {
+  const at = (time: string) =>
+    `${JSON.stringify({ level: 'warn', ts: `2026-01-01T${time}Z`, msg: 'slow' })}\n`
+  expect(warningsIn('h2', at('10:00:00') + at('10:00:05'))).toContain('"slow" (last at 10:00:05 UTC)')
+})

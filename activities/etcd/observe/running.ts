@@ -6,7 +6,7 @@ import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { findProcessFault, findProxy } from '../inspect/process-state.ts'
-import { latestLines, messageIn } from '../managers/exit-cause.ts'
+import { latestLines, messageIn, timeIn } from '../managers/exit-cause.ts'
 import { readLog } from '../managers/last-start.ts'
 import type { ObservedHost, Running } from './observation.ts'
 
@@ -54,16 +54,18 @@ const atEveryStart = /grpc server on single port|simple token is not cryptograph
 
 /** Returns the two most frequent warnings at the end of a log as a sentence, or "". Pure. */
 export function warningsIn(host: string, log: string): string {
-  const counts = new Map<string, { readonly message: string; readonly count: number }>()
+  const counts = new Map<string, { readonly message: string; readonly count: number; readonly at: string }>()
   for (const line of latestLines(log).slice(-200)) {
     if (!warning.test(line) && !warningWithoutLevel.test(line)) continue
     const message = oneLine(messageIn(line), 250)
     const key = message.replace(/\d+/g, '')
     if (!consequences.test(message) && !atEveryStart.test(message))
-      counts.set(key, { message, count: (counts.get(key)?.count ?? 0) + 1 })
+      counts.set(key, { message, at: timeIn(line), count: (counts.get(key)?.count ?? 0) + 1 })
   }
   const often = [...counts.values()].filter(({ count }) => count > 1).toSorted((a, b) => b.count - a.count)
-  const quoted = often.slice(0, 2).map(({ message }) => `"${message}"`)
+  const quoted = often
+    .slice(0, 2)
+    .map(({ message, at }) => `"${message}"${at && ` (last at ${at.slice(11, 19)} UTC)`}`)
   return quoted.length === 0 ? '' : `The log on ${host} repeats ${quoted.join(' and ')}.`
 }
 

@@ -31,7 +31,9 @@ export function summaryOf({ cluster, etcd, quorum, running }: Observation): stri
     ...(version === '' ? [] : [`etcd ${version}`]),
     ...(etcd.revision > 0 ? [`revision ${etcd.revision}`] : []),
     ...(etcd.alarms.length > 0 ? [etcd.alarms.join(', ')] : []),
-    ...(etcd.comparable ? [etcd.agree ? `data equal (hash ${etcd.hash})` : 'DATA DIFFERS'] : []),
+    ...(etcd.comparable && (etcd.voters === 1 || etcd.members.filter(({ hash }) => hash).length > 1)
+      ? [etcd.agree ? `data equal (hash ${etcd.hash})` : 'DATA DIFFERS']
+      : []),
   ].join(', ')
 }
 

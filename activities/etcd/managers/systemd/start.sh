@@ -25,9 +25,9 @@ else
 fi
 while :; do
   look
-  [ "$restarts" -le "$before" ] || fail "etcd crashed after the start, and systemd keeps restarting it ($result)"
+  [ "$restarts" -le "$before" ] || fail "the service failed after its start, and systemd keeps restarting it ($result)"
   case $active/$sub in
-    activating/auto-restart*) fail "etcd crashed after the start, and systemd keeps restarting it ($result)" ;;
+    activating/auto-restart*) fail "the service failed after its start, and systemd keeps restarting it ($result)" ;;
     active/* | reloading/*) steady=$((steady + 1)) ;;
     activating/*) steady=0 ;;
     *) case $job in '' | 0) fail "etcd does not run after the start: $active ($sub), $result" ;; esac ;;
