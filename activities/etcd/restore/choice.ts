@@ -9,7 +9,17 @@ const [text, names] = [z.string(), z.array(z.string())]
 /** What a recovery reads of `recover.survey`. */
 export const surveyed = fieldsFrom(
   survey,
-  ...(['lost', 'verdict', 'clusterId', 'owner', 'unreachable', 'differ', 'summary', 'unknown'] as const),
+  ...([
+    'lost',
+    'verdict',
+    'decision',
+    'clusterId',
+    'owner',
+    'unreachable',
+    'differ',
+    'summary',
+    'unknown',
+  ] as const),
   ...(['recommend', 'because', 'mendFirst', 'needless', 'startable', 'survivor', 'snapshot'] as const),
   ...(['knownRevision', 'knownIndex', 'whyRevisionUnknown', 'lossByHost'] as const),
   ...(['backups', 'newestBackup', 'point', 'rejected'] as const),

@@ -174,6 +174,7 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
 
 function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost }: Figures): Lines {
   const { way, survey, planned } = choice
+  if (way === 'start' && survey.decision === 'quorum-members-stopped') return ['None.']
   if (way === 'start') return [survey.recommend === 'start' ? survey.because : 'None is expected.']
   const isRead = way === 'survivor' ? choice.path !== '' : sent !== undefined
   return [

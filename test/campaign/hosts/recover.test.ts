@@ -49,7 +49,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       await untilLeaderless(world)
       const run = await recover()
       const question = await approve(run)
-      expect(question).toMatch(/Recommended: start\. h1, (h2, )?h3 have their data/)
+      expect(question).toMatch(/Start etcd on h1, h3 .*Data loss:\*\* None\./s)
       expect(question).toMatch(/A survivor \(.*\) loses:/)
       expect(question).toMatch(/A snapshot is not possible: No sound backup was found/)
       const { outputs } = await run.result()
