@@ -38,5 +38,7 @@ async function untilAtRest(jobs: () => ReturnType<Jobs>): Promise<void> {
     if (now.join() !== before || now.some((job) => job.endsWith('runs')))
       [before, sinceMs] = [now.join(), Date.now()]
     return Date.now() - sinceMs > 2000
+  }).catch((error: Error) => {
+    throw new Error(`${error.message} Its jobs: ${before}`)
   })
 }

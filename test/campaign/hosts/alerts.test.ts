@@ -45,7 +45,7 @@ describeOnHosts('an alert', () => {
       'h2',
       `rm ${dropIn}; systemctl daemon-reload; systemctl reset-failed etcd; systemctl restart etcd`,
     )
-    expect((await incident.result()).outputs).toMatchObject({ outcome: 'resolved', healthy: true })
+    expect((await incident.handle.result()).outputs).toMatchObject({ outcome: 'resolved', healthy: true })
   }, 600_000)
 
   test('with two hosts off, one approval starts the recovery and answers its question, although more alerts come', async () => {

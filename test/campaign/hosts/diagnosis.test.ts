@@ -67,7 +67,7 @@ describeOnHosts('the diagnosis', () => {
   test('an upgrade that is terminated at each change is finished', async () => {
     const version = versionOf(world.lab, '3.6')
     const show =
-      'cd /var/lib/quorate/jobs && for job in *"$1"*; do ls "$job"/*/code || echo "$job runs"; done'
+      'cd /var/lib/quorate/jobs && for job in *"$1"*; do for try in "$job"/[0-9]*; do ls "$try/code" || echo "$try runs"; done; done'
     const jobs = async (key: string) => {
       const all = world.lab.hosts.map(({ name }) => world.lab.run(name, ['sh', '-c', show, 'jobs', key]))
       return (await Promise.all(all))
