@@ -21,7 +21,7 @@ import { examineRunning } from './running.ts'
 export interface Parts {
   /** Compare the keys of the members. */
   readonly hash: boolean
-  /** The network, clocks, databases, logs of running members, interrupted moves, and the control plane. */
+  /** The network, clocks, databases, interrupted moves, the control plane, and with a quorum the logs of running members. */
   readonly details: boolean
 }
 
@@ -62,7 +62,7 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
     Promise.all(before.map(examine)),
     isLost ? findReaddressed(context, cluster, before) : [],
     observeNetwork(context, cluster, { etcd, hosts: detailed }),
-    examineRunning(context, cluster, { etcd, hosts: detailed }),
+    examineRunning(context, cluster, { etcd, hosts: isLost ? before : detailed }),
     details ? observeDatabases(context, cluster, etcd) : { databases: [], isCompacted: false },
     details ? observeControlPlane(context, cluster, isLost) : noControlPlane,
   ])
