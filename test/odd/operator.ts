@@ -94,9 +94,16 @@ export class Operator {
     const { handle } = await this.start('quoratePlan', { runbook, inputs })
     const plan = await this.connection.client
       .withDeadline(Date.now() + RUN_TIMEOUT_MS, (): Promise<Plan> => handle.result())
-      .catch((error: Error) => {
+      .catch(async (error: Error) => {
         if ((error.cause as { type?: string } | undefined)?.type === 'InputError') return causeOf(error)
-        throw new Error(`The plan failed: ${causeOf(error)}`)
+        const { pendingActivities, pendingWorkflowTask } = (await handle.describe()).raw
+        const state = JSON.stringify({
+          workerRuns: this.workerRuns(),
+          pendingActivities,
+          pendingWorkflowTask,
+        })
+        const log = readFileSync(join(this.directory, 'worker.log'), 'utf8').slice(-2000)
+        throw new Error(`The plan failed: ${causeOf(error)} ${state} The worker's log ends with: ${log}`)
       })
     if (typeof plan === 'string') return { ready: false, why: plan, changes: [] }
     const { verdict, steps } = plan
