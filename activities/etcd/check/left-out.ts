@@ -4,7 +4,7 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import { ifAsked } from '../inspect/reached-by.ts'
+import { ifAsked, whyNoAnswer } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { findReturnedWrites } from './returned-writes.ts'
@@ -62,15 +62,22 @@ async function lookAt(
   const { source, seen, host } = asked
   const { name } = source
   try {
-    const occupant = await ifAsked(context, host, () => findOccupant(context, name, host))
-    if (occupant === undefined) return { host, state: 'away' }
+    // Only SSH decides this. An old member without a quorum accepts connections and answers nothing.
+    if (!(await ifAsked(context, host, () => context.host(host).exec({ reads: true, argv: ['true'] }))))
+      return { host, state: 'away' }
+    const occupant = await findOccupant(context, name, host)
     const why = whyForeign(seen, name, occupant, formerIdsOn(source, host))
     if (why === undefined) return { host, state: 'back' }
     const advice = `If that is ${name} from before a restore, add its ID to formerIds in the inventory. If ${host} now serves another cluster, remove it from leftOut.`
     return { host, state: 'foreign', why: `On ${host} ${why} ${advice}` }
   } catch (error) {
+    if (!(error instanceof RefusedError))
+      return {
+        host,
+        state: 'foreign',
+        why: `${host} is back, but could not be examined: ${whyNoAnswer(error)}.`,
+      }
     // The kubelet runs etcd on this host.
-    if (!(error instanceof RefusedError)) throw error
     const advice = `Move that file out of the directory, so that the kubelet stops etcd. Then remove ${host} from leftOut.`
     return { host, state: 'foreign', why: `${error.message} ${advice}` }
   }
