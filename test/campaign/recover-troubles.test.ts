@@ -154,8 +154,6 @@ test('members that crash at each start are not started again', async () => {
     )
   await untilLeaderless(world)
   const run = await start('etcd-recover')
-  expect(await approve(run)).toMatch(
-    /Recommended: survivor\. A start would fail again\..*v3 backend.*way=survivor/,
-  )
+  expect(await approve(run)).toMatch(/h2 \(etcd-2\): .*damaged data.*v3 backend/)
   expect((await run.result()).outputs).toMatchObject({ way: 'survivor', problems: [] })
 }, 240_000)

@@ -258,19 +258,8 @@ function summaryOf(summed: Summed): string {
   ].join('\n')
 }
 
-/** A host that is off gives different errors by chance. The question must stay the same, so that its proposal answers it. */
-function hostLine({
-  host,
-  member,
-  reachable,
-  service,
-  data,
-  term,
-  index,
-  revision,
-  why,
-  lastEnd,
-}: HostView): string {
+function hostLine(view: HostView): string {
+  const { host, member, reachable, service, data, term, index, revision, why, lastEnd, failure } = view
   const facts = [
     reachable ? `etcd ${service}` : 'not reachable',
     data === 'none' ? 'no data' : '',
@@ -279,5 +268,8 @@ function hostLine({
     revision > 0 ? `revision ${revision}` : '',
     reachable ? why.replace(/\.$/, '') : 'no answer over SSH',
   ]
-  return `${host} (${member || 'spare'}): ${facts.filter(Boolean).join(', ')}.`
+  return sentences(
+    `${host} (${member || 'spare'}): ${facts.filter(Boolean).join(', ')}.`,
+    failure !== why && failure,
+  )
 }

@@ -99,3 +99,9 @@ test('nothing is known', () => {
    "
   `)
 })
+
+test('a member that refuses new clients is not counted as healthy', () => {
+  const seen = { ...sampleSurvey({}), running: [{ host: 'h2', closed: 'Closed.', cause: '', warnings: '' }] }
+  expect(summaryOf(seen)).toMatch(/^demo: 2 of 3 members healthy, 1 CLOSED TO NEW CLIENTS,/)
+  expect(memberLines(seen)[2]).toMatch(/follower, UNHEALTHY/)
+})

@@ -4,11 +4,15 @@ import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
 
+/** Their members serve old connections only. */
+const closedHosts = (running: Observation['running']): readonly string[] =>
+  running.filter(({ closed }) => closed !== '').map(({ host }) => host)
+
 /** Summarizes the cluster in one line. */
 export function summaryOf({ cluster, etcd, quorum, running }: Observation): string {
-  const closed = running.filter((each) => each.closed !== '')
+  const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
-  const healthy = etcd.members.filter(({ healthy: well }) => well).length
+  const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
   const listed = listedMembers(etcd)
   const gone = etcd.members.length - listed.length
   const unseen = listed.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
@@ -38,7 +42,7 @@ export function summaryOf({ cluster, etcd, quorum, running }: Observation): stri
 }
 
 /** Returns a table of the members, in lines. */
-export function memberLines({ etcd, databases, hosts }: Observation): string[] {
+export function memberLines({ etcd, databases, hosts, running }: Observation): string[] {
   return table(
     ['member', 'host', 'state', 'version', 'lag', 'database', 'not in use', 'quota'],
     etcd.members.map((member) => {
@@ -47,7 +51,9 @@ export function memberLines({ etcd, databases, hosts }: Observation): string[] {
       return [
         member.name,
         member.host || member.peerHost || '?',
-        etcd.split && member.reachable ? 'SPLIT' : stateText(member),
+        etcd.split && member.reachable
+          ? 'SPLIT'
+          : stateText({ ...member, healthy: member.healthy && !closedHosts(running).includes(member.host) }),
         member.version || '?',
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database
