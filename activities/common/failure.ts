@@ -9,7 +9,7 @@ export class InputError extends Error {
   override readonly name = 'InputError'
 }
 
-/** What refuses: a guard of the engine, a precondition of the action by its name, or something else. */
+/** The source of a refusal: a guard of the engine, a precondition of the action, or another check. */
 type Refuser =
   | { readonly guard: GuardName }
   | { readonly precondition: string }

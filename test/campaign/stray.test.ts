@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { approve } from '../hosts/decisions.ts'
+import { approve, failureOf } from '../hosts/decisions.ts'
 import { untilSound } from '../support/membership.ts'
 import { until } from '../support/until.ts'
 import { membersNow, startRun, startWorld, type World } from '../support/world.ts'
@@ -41,13 +41,16 @@ test('a member that was restored alone is replaced, and the writes of the quorum
   expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes')
 }, 300_000)
 
-test('two frozen members are recovered with one yes', async () => {
+test('two frozen members are given up only on request, with one approval', async () => {
   await etcdctl('h2', 'put', 'later', 'yes')
   await Promise.all(['h3', 'h4'].map((host) => world.lab.freeze(host)))
   await until('h2 to have no leader', async () =>
     (await etcdctl('h2', 'endpoint', 'status')).includes('no leader'),
   )
-  const run = await begin('etcd-recover')
+  expect(await failureOf(await begin('etcd-recover'))).toMatchObject({
+    details: [{ code: 'restore-impossible' }],
+  })
+  const run = await begin('etcd-recover', { way: 'survivor' })
   expect(await approve(run)).not.toMatch(/Recommended: snapshot/)
   await run.result()
   await untilSound(world, 3)

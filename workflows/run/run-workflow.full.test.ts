@@ -93,6 +93,7 @@ describe('a run ends at once', () => {
       type: 'InputError',
       nonRetryable: true,
       message: 'bad is no input of this runbook',
+      details: [{ code: 'invalid-input' }],
     })
     expect(world.calls).toHaveLength(before)
   })

@@ -7,7 +7,7 @@ import { keyNames } from '../keys/staged.ts'
 
 const mostKeys = 20
 
-/** Says what returned hosts hold that their cluster lacks, if they have formed their old quorum. */
+/** Describes the writes that returned hosts accepted after they formed their old quorum. */
 export async function findReturnedWrites(
   context: ActionContext,
   cluster: string,

@@ -33,7 +33,9 @@ test('a leader that pauses is slow and not down, and all answers are from after 
   etcd.signal(leader, 'SIGSTOP')
   const asked = ask()
   // The first try of the sweep is over when this one is.
-  await expect(pool.cluster(cluster()).endpoint(leader).status({ timeoutMs: 1200 })).rejects.toBeDefined()
+  await expect(pool.cluster(cluster()).endpoint(leader).status({ timeoutMs: 1200 })).rejects.toMatchObject({
+    code: 'noAnswerInTime',
+  })
   await eventually(async () => expect(['0', before.leader]).not.toContain((await other.status()).leader))
   etcd.signal(leader, 'SIGCONT')
   const seats = await asked

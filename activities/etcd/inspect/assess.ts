@@ -15,7 +15,7 @@ import { quorumLivesAmong, quorumOf, servesAt } from './serving.ts'
 
 export { quorumOf }
 
-/** What the members have answered. */
+/** The members' answers. */
 export interface MemberAnswers {
   readonly cluster: Cluster
   readonly at: Seating

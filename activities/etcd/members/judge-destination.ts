@@ -25,7 +25,7 @@ export interface Destination extends TargetHost {
   readonly unreached: readonly string[]
   /** The peers that do not reach its peer port. */
   readonly blocked: readonly string[]
-  /** What other rules have found in its configuration, certificates and log directory, one sentence each. */
+  /** Problems in its configuration, certificates and log directory, one sentence each. */
   readonly obstacles: readonly string[]
   /** Other hosts of the cluster that do not answer, with the error. */
   readonly silent: readonly { readonly host: string; readonly why: string }[]

@@ -8,7 +8,7 @@ type Url = OnHost & { readonly urls: string; readonly expected: string; readonly
 const otherUrl = (kind: string, { member, urls, owner, expected, host }: Url): string =>
   `${member} has the ${kind} URL ${urls}${owner ? ` of ${owner}` : ''}, but the inventory expects ${expected} on ${host}.`
 
-/** What the answers of the members show by themselves. Gates, guards and plans see these too. */
+/** Findings that need only the members' answers. Gates, guards and plans see these too. */
 export const ofAnswers = {
   'member-unreachable': message(
     'A member gave no status. It may still serve others.',

@@ -34,7 +34,7 @@ const messages = {
 export type FindingCode = keyof typeof messages
 export type EvidenceOf<Of extends FindingCode> = Parameters<(typeof messages)[Of]['say']>[0]
 
-/** What a rule has found, before it is put into English. */
+/** A finding before it is put into English. */
 export interface RuleFinding<Of extends FindingCode = FindingCode> {
   readonly code: Of
   /** `member` and `host` are also its subject. */
@@ -53,7 +53,7 @@ export const found = <Of extends FindingCode>(
 
 export const upkeep = (one: RuleFinding, is = true): RuleFinding => ({ ...one, upkeep: is })
 
-/** Where and when facts were observed. */
+/** The cluster and the times of an observation. */
 export interface FindingContext {
   readonly cluster: string
   /** Returns the time of a fact about a host, or about the cluster if `host` is "". */

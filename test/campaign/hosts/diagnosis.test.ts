@@ -1,4 +1,7 @@
+import { appendFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
 import { followUntilHealthy, nextStep } from '../../support/follow-advice.ts'
 import { untilSound } from '../../support/membership.ts'
@@ -90,4 +93,77 @@ describeOnHosts('the diagnosis', () => {
     const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
     expect(outputs['summary']).toMatch(`, etcd ${version}, `)
   }, 900_000)
+})
+
+describeOnHosts('causes outside the data', () => {
+  let world: HostsWorld
+  beforeAll(async () => {
+    world = await startHostsWorld({ tls: false, spares: 0 })
+  }, 240_000)
+  afterAll(() => world?.close(), 60_000)
+
+  const sh = (host: string, script: string) => shell(world.lab, host, script)
+  const etcdctl = async (...words: string[]) => {
+    const exited = await world.lab.etcdctl('h1', ...words)
+    expect(exited).toMatchObject({ code: 0 })
+    return exited.stdout
+  }
+  const idOf = async (member: string) =>
+    new RegExp(`^(\\w+), \\w+, ${member},`, 'm').exec(await etcdctl('member', 'list'))?.[1] ?? ''
+  const findings = async () =>
+    (await (await world.start('etcd-inspect', { cluster: 'demo' })).result()).outputs['findings']
+
+  test('the name in a peer URL no longer resolves', async () => {
+    await etcdctl('member', 'update', await idOf('etcd-2'), '--peer-urls=http://h2:2380')
+    for (const host of ['h1', 'h3']) await sh(host, "cp /etc/hosts /root/ && sed -i '/\\bh2\\b/d' /etc/hosts")
+    expect(await findings()).toContainEqual(
+      expect.objectContaining({ code: 'peer-name-unresolved', host: 'h2', severity: 'urgent' }),
+    )
+    for (const host of ['h1', 'h3']) await sh(host, 'cp /root/hosts /etc/')
+    const url = `http://${world.lab.host('h2').address}:2380`
+    await etcdctl('member', 'update', await idOf('etcd-2'), `--peer-urls=${url}`)
+    expect(await followUntilHealthy(world)).toEqual([])
+  }, 240_000)
+
+  test('a member was added again, and started with initial-cluster-state=new', async () => {
+    const url = `--peer-urls=http://${world.lab.host('h3').address}:2380`
+    const id = await idOf('etcd-3')
+    await world.lab.stopEtcd('h3')
+    // etcd refuses changes until the members have been connected for five seconds.
+    for (const change of [
+      ['remove', id],
+      ['add', 'etcd-3', url],
+    ])
+      await until('the change', async () => (await world.lab.etcdctl('h1', 'member', ...change)).code === 0)
+    await sh('h3', 'rm -r /var/lib/etcd/member && timeout 20 systemctl start etcd || true')
+    expect(await findings()).toContainEqual(
+      expect.objectContaining({
+        code: 'member-never-started',
+        evidence: expect.arrayContaining([expect.objectContaining({ fact: 'state', value: 'new' })]),
+      }),
+    )
+    await followUntilHealthy(world)
+    await untilSound(world, 3)
+  }, 240_000)
+
+  test('a host has a new address after a reboot', async () => {
+    const former = world.lab.host('h3').address
+    const address = former.replace(/\d+$/, '213')
+    await world.lab.stopEtcd('h3')
+    await sh(
+      'h3',
+      `sysctl -qw net.ipv4.conf.host0.promote_secondaries=1 && ip address add ${address}/24 dev host0
+      systemd-run --quiet sh -c 'ip address del ${former}/24 dev host0; systemctl start etcd'`,
+    )
+    appendFileSync(
+      join(world.lab.directory, 'ssh/known_hosts'),
+      readFileSync(join(world.lab.directory, 'ssh/known_hosts'), 'utf8').replaceAll(former, address),
+    )
+    editInventory(world, ({ hosts }) => Object.assign(hosts['h3'] ?? {}, { address }))
+    await until('the failed start', async () =>
+      JSON.stringify(await findings()).includes('member-address-changed'),
+    )
+    const steps = await followUntilHealthy(world)
+    expect(steps.map(({ runbook }) => runbook)).toContain('etcd-readdress')
+  }, 300_000)
 })
