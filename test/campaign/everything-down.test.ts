@@ -145,7 +145,7 @@ test('without Temporal, the workers, the backup host, one host and all data, the
   await expectTyped(inspect, 0, 'etcd-recover')
   await expectTyped(plan, 0, 'It could run now')
   await expectTyped(run, 3, `taken at ${takenAt}`)
-  await expectTyped(approve, 0, 'tell people: demo is restored')
+  await expectTyped(approve, 0, 'tell people: demo has no backup yet')
   await expectTyped(again, 0, '')
   await expectTyped(report, 0, '')
 

@@ -288,7 +288,7 @@ test.each<[string, Sample, string, string]>([
     'a new address',
     oneDown({ ...stopped, ...obstacle('address'), newAddress: { former: '10.0.0.2', address: '10.0.0.9' } }),
     'member-address-changed',
-    'run etcd-readdress addresses=h2=10.0.0.9',
+    `person ${start}`,
   ],
   [
     'files of root',

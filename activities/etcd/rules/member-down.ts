@@ -1,3 +1,4 @@
+import { bracketed } from '../../../dsl/util/address.ts'
 import type { MemberView } from '../inspect/inspection.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
 import type { Ended } from '../messages/members.ts'
@@ -87,7 +88,7 @@ export const hasExpired = ({ certificates }: ObservedHost): boolean =>
 export const whyUnknown = ({ dataError, unknown }: ObservedHost): string => dataError || unknown.join(' ')
 
 function judgeRepair(
-  { etcd }: Observation,
+  seen: Observation,
   host: ObservedHost,
   ended: Ended,
   start: readonly Proposal[],
@@ -95,8 +96,16 @@ function judgeRepair(
   const { lastStart, version: installed, newAddress } = host
   if (isFull(host)) return found('member-disk-full', { ...ended, freeBytes: host.freeBytes })
   if (newAddress) {
-    const addresses = `${host.host}=${newAddress.address}`
-    return found('member-address-changed', { ...ended, ...newAddress }, run('etcd-readdress', { addresses }))
+    const moved = { ...ended, ...newAddress }
+    if (seen.quorum.lost !== 'no') {
+      const addresses = `${host.host}=${newAddress.address}`
+      return found('member-address-changed', moved, run('etcd-readdress', { addresses }))
+    }
+    // etcd-readdress needs all members healthy, or no quorum.
+    const { id = '', peerUrls = [] } = seen.etcd.byName[host.member] ?? {}
+    const urls = peerUrls.map((url) => url.replace(inUrl(newAddress.former), inUrl(newAddress.address)))
+    const update = `etcdctl member update ${id} --peer-urls=${urls.join(',')}`
+    return found('member-address-changed', { ...moved, update }, ...start)
   }
   const all = blockers(host)
   const curable = all.find(({ script }) => script !== '')
@@ -109,8 +118,10 @@ function judgeRepair(
       ...(hasExpired(host) ? renewal(host) : start),
     )
   if (lastStart.cause === 'v2Content') return found('member-v2-data', ended, ...start)
-  const expected = etcd.newestVersion
+  const expected = seen.etcd.newestVersion
   if (lastStart.cause === 'wrongVersion' && installed !== '' && ![installed, ''].includes(expected))
     return found('member-wrong-version', { ...ended, installed, expected }, ...start)
   return found('member-start-fails', ended, ...start)
 }
+
+const inUrl = (address: string): string => `//${bracketed(address)}:`

@@ -119,7 +119,8 @@ function judgeMembership(seen: Observation, view: MemberView): RuleFinding | und
       { member, host: peerHost, id },
       peerHost ? finishJoin : afterRepair(finishJoin),
     )
-  return peerHost === host ? undefined : found('member-on-other-host', { member, host, peerHost, peerUrls })
+  if (peerHost === host || on(host)?.newAddress) return undefined
+  return found('member-on-other-host', { member, host, peerHost, peerUrls })
 }
 
 function judgeRemoved(

@@ -142,7 +142,7 @@ describeOnHosts('causes outside the data', () => {
         evidence: expect.arrayContaining([expect.objectContaining({ fact: 'state', value: 'new' })]),
       }),
     )
-    await followUntilHealthy(world)
+    await followUntilHealthy(world, ['etcd-expand'])
     await untilSound(world, 3)
   }, 240_000)
 
@@ -163,7 +163,11 @@ describeOnHosts('causes outside the data', () => {
     await until('the failed start', async () =>
       JSON.stringify(await findings()).includes('member-address-changed'),
     )
-    const steps = await followUntilHealthy(world)
-    expect(steps.map(({ runbook }) => runbook)).toContain('etcd-readdress')
+    const [, update = ''] = /`etcdctl (.*?)`/.exec((await nextStep(world)).text) ?? []
+    await etcdctl(...update.split(' '))
+    await sh('h3', `sed -i s/${former}/${address}/g /etc/etcd/etcd.env`)
+    await sh('h3', 'systemctl restart etcd || { journalctl -u etcd -n 30 -o cat >&2; exit 1; }')
+    expect(await followUntilHealthy(world)).toEqual([])
+    expect(await etcdctl('member', 'list')).toMatch(new RegExp(`started, \\S+, http://${address}:2380`))
   }, 300_000)
 })
