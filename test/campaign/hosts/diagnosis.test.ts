@@ -166,7 +166,7 @@ describeOnHosts('causes outside the data', () => {
     const [, update = ''] = /`etcdctl (.*?)`/.exec((await nextStep(world)).text) ?? []
     await etcdctl(...update.split(' '))
     await sh('h3', `sed -i s/${former}/${address}/g /etc/etcd/etcd.env`)
-    await sh('h3', 'systemctl restart etcd || { journalctl -u etcd -n 30 -o cat >&2; exit 1; }')
+    await (await world.start('etcd-start-members', { cluster: 'demo', members: ['etcd-3'] })).result()
     expect(await followUntilHealthy(world)).toEqual([])
     expect(await etcdctl('member', 'list')).toMatch(new RegExp(`started, \\S+, http://${address}:2380`))
   }, 300_000)
