@@ -114,6 +114,11 @@ test('"Started" after a fatal line belongs to the same start', () => {
   expect(judged(...log).cause).toBe('badCertificate')
 })
 
+test("finds a fatal line that the journal has after systemd's", () => {
+  const exited = 'etcd.service: Main process exited, code=exited, status=1/FAILURE'
+  expect(judged('Starting etcd.service - etcd...', running, busy, exited, crc).cause).toBe('damagedLog')
+})
+
 test('finds the fatal line of etcd 3.4 in the journal, which has no levels', () => {
   const start = (words: string) => `Starting etcd.service - etcd...
 ${words}

@@ -71,8 +71,11 @@ const timedOut = (line: string): boolean => line.includes(': start operation tim
 const removal = messagePattern('permanentlyRemoved')
 const otherCluster = messagePattern('clusterIdMismatch')
 
+const fatal =
+  /^\{"level":"(?:fatal|panic)"|^\S+\t(?:fatal|panic)\t|^[\d-]+ [\d:.]+ C \| |^(?:panic|fatal error): /
+
 const failures = [
-  /^\{"level":"(?:fatal|panic)"|^\S+\t(?:fatal|panic)\t|^[\d-]+ [\d:.]+ C \| |^(?:panic|fatal error): /,
+  fatal,
   // etcd logs these as warnings, and exits.
   /failed to verify flags|error verifying flags|"msg":"failed to start"/,
   removal,
@@ -121,7 +124,9 @@ function endOf(lines: readonly string[]): (Found & { readonly index: number }) |
   if (timeout && stop.test(first) && before.some((each) => each.includes('ready to serve client requests')))
     return { cause: 'notNotified', line: timeout, index }
   if (stop.test(first)) return { cause: 'stopped', line: first, index }
-  const line = lastWords(lines[index - 1], first)
+  // systemd and etcd write to the journal over sockets of their own, so the exit can come before etcd's last lines.
+  const late = first.includes(': Main process exited') && after.find((each) => fatal.test(each))
+  const line = late || lastWords(lines[index - 1], first)
   const cause = causeIn(messageIn(line))
   const memory = cause === 'killed' ? after.find((each) => causeIn(each) === 'outOfMemory') : undefined
   if (memory !== undefined) return { cause: 'outOfMemory', line: memory, index }
