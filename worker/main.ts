@@ -29,6 +29,13 @@ export async function runWorker(environment: WorkerVariables = process.env): Pro
     .removeAllListeners('warning')
     .on('warning', ({ name, message }) => log('warn', `${name}: ${message}`))
   setMaxListeners(1000)
+  // Node would exit, and so interrupt every run for the sake of a result that nobody awaits.
+  process.on('unhandledRejection', (error) =>
+    log(
+      'error',
+      `Unhandled rejection. This is a bug: ${error instanceof Error ? error.stack : messageOf(error)}`,
+    ),
+  )
   let watching: Watching | undefined
   try {
     const configuration = readConfiguration(environment)

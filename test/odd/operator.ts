@@ -70,6 +70,12 @@ export class Operator {
     return existsSync(`/proc/${this.#worker.pid()}`)
   }
 
+  /** Returns the unhandled rejections that the worker has logged so far. */
+  rejections(): string[] {
+    const file = join(this.directory, 'worker.log')
+    return (existsSync(file) && readFileSync(file, 'utf8').match(/Unhandled rejection.*/g)) || []
+  }
+
   /** The processes of the worker and of Temporal. */
   pids(): number[] {
     return [this.#worker.pid(), this.temporal.pid()].flatMap((pid) => (pid ? [pid] : []))

@@ -21,7 +21,9 @@ export function testOddClusters(selection: string, seed: number): void {
 
     for (const { title, drawn } of selectCases(selection, seed))
       test(`${title}: ${nameOf(drawn)}`, async () => {
+        const before = operator.rejections().length
         expect(await tryCase(operator, title, drawn)).toBe('')
+        expect(operator.rejections().slice(before)).toEqual([])
       }, 3_600_000)
   })
 }

@@ -23,6 +23,8 @@ export async function findSpareFor(
   const asked = cluster.spares
     .slice(0, 5)
     .map((host) => ({ host, able: Promise.race([canKeepOn(context, cluster, host, member), late]) }))
+  // The checks of the later spares may fail when the step ends, and nobody awaits them.
+  void Promise.allSettled(asked.map(({ able }) => able))
   for (const { host, able } of asked) if (await able) return host
   return undefined
 }
