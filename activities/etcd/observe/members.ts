@@ -10,40 +10,50 @@ import { askMembers } from '../inspect/inspect.ts'
 import { certificateSeen } from './host.ts'
 import type { CertificateSeen, Observation } from './observation.ts'
 
-/** Asks the members. The inspection and the verdict on the quorum rest on the same answers. */
+type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown'> & {
+  /** Missing if no member could be asked. */
+  readonly seats?: MemberAnswers['seats']
+}
+
+/** Asks the members. Never throws because of them. */
 export async function observeMembers(
   context: ActionContext,
   cluster: Cluster,
   hash: boolean,
-): Promise<Pick<Observation, 'at' | 'etcd' | 'quorum' | 'slow' | 'unknown'>> {
+): Promise<ObservedMembers> {
   try {
     const answers = await askAfterElection(context, cluster, hash)
     const at = new Date().toISOString()
     const etcd = assess({ ...answers, observedAt: at })
-    const quorum = await examineQuorum(context, cluster, answers.seats)
-    const voters = quorum.lost === 'no' ? etcd.voters : quorum.voters
     const unknown = etcd.members
       .filter(({ serves }) => serves === 'unknown')
       .map(({ name }) => `Whether ${name} serves.`)
     const slow = answers.seats.flatMap(({ member, retried, answerMs }) =>
       retried && answerMs ? { member, answerMs } : [],
     )
-    return { at, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum, slow, unknown }
+    return { at, etcd, seats: answers.seats, slow, unknown }
   } catch (error) {
     // The TLS files or the password cannot be used. The hosts can still be observed.
     if (!(error instanceof InputError)) throw error
     const blank = { url: '', linearizable: false, reads: false }
     const seats = Object.entries(cluster.members).map(([member, host]) => ({ member, host, ...blank }))
-    const why = `No member could be asked: ${error.message}`
     const etcd = assess({ cluster, at: {}, seats, maxLag: 0 })
-    return {
-      at: new Date().toISOString(),
-      etcd,
-      quorum: unasked(seats.length, why),
-      slow: [],
-      unknown: [why],
-    }
+    const unknown = [`No member could be asked: ${error.message}`]
+    return { at: new Date().toISOString(), etcd, slow: [], unknown }
   }
+}
+
+/** Adds the verdict on the quorum, which asks the hosts of silent members. */
+export async function observeQuorum(
+  context: ActionContext,
+  cluster: Cluster,
+  { seats, ...members }: ObservedMembers,
+): Promise<Pick<Observation, 'at' | 'etcd' | 'quorum' | 'slow' | 'unknown'>> {
+  const { etcd, unknown } = members
+  if (!seats) return { ...members, quorum: unasked(etcd.members.length, unknown.join(' ')) }
+  const quorum = await examineQuorum(context, cluster, seats)
+  const voters = quorum.lost === 'no' ? etcd.voters : quorum.voters
+  return { ...members, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum }
 }
 
 /** Asks again while most members answer without a leader: an election is not a lost quorum. */

@@ -7,42 +7,47 @@ import { type Port, probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { partsOf } from '../client/way.ts'
-import type { NetworkPath, Observation } from './observation.ts'
+import type { NetworkPath, Observation, ObservedHost } from './observation.ts'
 
 type Target = Port & { readonly to: string }
 
-/** Tests the peer URL of every member from every host, its own included: if only that one connects, a firewall blocks it. */
+/**
+ * Tests the peer URL of every member from every host, its own included: if only that one connects, a firewall blocks it.
+ * Each host begins once it has been observed, so that the waits for a dead one do not add up.
+ */
 export async function observeNetwork(
   context: ActionContext,
   cluster: Cluster,
-  { etcd, hosts }: Pick<Observation, 'etcd' | 'hosts'>,
+  etcd: Observation['etcd'],
+  hosts: ReadonlyMap<string, Promise<ObservedHost>>,
 ): Promise<{ readonly ways: readonly NetworkPath[]; readonly unknown: readonly string[] }> {
-  const targets = hosts
-    .filter(({ member }) => member !== '')
-    .flatMap(({ host: to, member, advertised }): Target[] => {
-      const { peerHost = '', peerUrls = [] } = etcd.byName[member] ?? {}
-      const { address, peerPort: port } = layoutOn(cluster, to)
-      // A member that is being moved has the URL of another host, and a single one may have etcd's default.
-      const used = (peerUrls.length === 0 ? advertised : ['', to].includes(peerHost) ? peerUrls : [])
-        .filter((url) => URL.canParse(url))
-        .map(partsOf)
-        .filter((url) => url.address === address || !isLoopback(url.address))
-      return (used.length > 0 ? used : [{ address, port }]).map((url) => ({
-        to,
-        address: url.address,
-        port: url.port,
-      }))
-    })
-  const sources = hosts.filter(({ reachable, leftOut }) => reachable && !leftOut)
-  const all = await Promise.all(
-    sources.map(({ host }) => attempt(() => testFrom(context.host(host), targets))),
-  )
-  return {
-    ways: all.flatMap((one) => ('value' in one ? one.value : [])),
-    unknown: all.flatMap((one, at) =>
-      'why' in one ? `The network of ${sources[at]?.host}: ${one.why}` : [],
-    ),
+  const targetsOf = async ([member, to]: readonly [string, string]): Promise<Target[]> => {
+    const { peerHost = '', peerUrls = [] } = etcd.byName[member] ?? {}
+    const { address, peerPort: port } = layoutOn(cluster, to)
+    // A member that is being moved has the URL of another host, and a single one may have etcd's default.
+    const own = ['', to].includes(peerHost) ? peerUrls : []
+    const used = (peerUrls.length === 0 ? ((await hosts.get(to))?.advertised ?? []) : own)
+      .filter((url) => URL.canParse(url))
+      .map(partsOf)
+      .filter((url) => url.address === address || !isLoopback(url.address))
+    return (used.length > 0 ? used : [{ address, port }]).map((url) => ({
+      to,
+      address: url.address,
+      port: url.port,
+    }))
   }
+  const targets = (await Promise.all(Object.entries(cluster.members).map(targetsOf))).flat()
+  const all = await Promise.all(
+    [...hosts.values()].map(async (observed) => {
+      const { host, reachable, leftOut } = await observed
+      if (!reachable || leftOut) return { ways: [], unknown: [] }
+      const tested = await attempt(() => testFrom(context.host(host), targets))
+      return 'why' in tested
+        ? { ways: [], unknown: [`The network of ${host}: ${tested.why}`] }
+        : { ways: tested.value, unknown: [] }
+    }),
+  )
+  return { ways: all.flatMap(({ ways }) => ways), unknown: all.flatMap(({ unknown }) => unknown) }
 }
 
 async function testFrom(host: RemoteHost, targets: readonly Target[]): Promise<readonly NetworkPath[]> {

@@ -9,7 +9,7 @@ import { podManifestOf } from '../managers/static-pod.ts'
 import { lookAtAddresses, placesAfter } from '../readdress/look.ts'
 import { observeDatabases } from './databases.ts'
 import { observeHost, readCalledAt, readStoppedData } from './host.ts'
-import { observeMembers, readOwnCertificates } from './members.ts'
+import { observeMembers, observeQuorum, readOwnCertificates } from './members.ts'
 import { findMoves } from './moves.ts'
 import { observeNetwork } from './network.ts'
 import { examineStart } from './next-start.ts'
@@ -42,9 +42,12 @@ export async function observe(context: ActionContext, cluster: Cluster, parts: P
 async function observeOnce(context: ActionContext, cluster: Cluster, parts: Parts): Promise<Observation> {
   const { details } = parts
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
-  const [members, before, own] = await Promise.all([
-    observeMembers(context, cluster, parts.hash),
-    Promise.all(names.map((name) => observeHost(context, cluster, name, details))),
+  const asked = observeMembers(context, cluster, parts.hash)
+  const byHost = new Map(names.map((name) => [name, observeHost(context, cluster, name, details)]))
+  const [members, before, network, own] = await Promise.all([
+    asked.then((answers) => observeQuorum(context, cluster, answers)),
+    Promise.all(byHost.values()),
+    asked.then(({ etcd }) => observeNetwork(context, cluster, etcd, details ? byHost : new Map())),
     readOwnCertificates(cluster),
   ])
   const { etcd, quorum } = members
@@ -57,12 +60,10 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
     ])
     return { ...started, ...data, ...urls }
   }
-  const detailed = details ? before : []
-  const [hosts, readdressed, network, running, space, plane] = await Promise.all([
+  const [hosts, readdressed, running, space, plane] = await Promise.all([
     Promise.all(before.map(examine)),
     isLost ? findReaddressed(context, cluster, before) : [],
-    observeNetwork(context, cluster, { etcd, hosts: detailed }),
-    examineRunning(context, cluster, { etcd, hosts: isLost ? before : detailed }),
+    examineRunning(context, cluster, { etcd, hosts: isLost || details ? before : [] }),
     details ? observeDatabases(context, cluster, etcd) : { databases: [], isCompacted: false },
     details ? observeControlPlane(context, cluster, isLost) : noControlPlane,
   ])

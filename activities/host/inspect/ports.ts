@@ -22,6 +22,7 @@ export async function probePorts(host: RemoteHost, ports: readonly Port[]): Prom
 
 export const portState = shellScript('host/inspect/port-state.sh')
 
+/** All ports are tried at once, because each silent one costs a timeout. */
 const script = `${portState}
-while [ "$#" -gt 0 ]; do port_state "$1" "$2"; shift 2; done
+{ while [ "$#" -gt 0 ]; do echo "$# $(port_state "$1" "$2")" & shift 2; done; wait; } | sort -rn | cut -d ' ' -f 2
 `
