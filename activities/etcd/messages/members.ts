@@ -47,13 +47,13 @@ export const ofDownMembers = {
     () =>
       'etcd 3.6 does not start while the v2 store has keys. Install the version of 3.5 that ran before. Once the member is back, etcd-rolling-upgrade names the keys to delete.',
   ),
-  'member-address-changed': down<{ address: string; former: string; update?: string }>(
+  'member-address-changed': down<{ address: string; former: string; update?: string | undefined }>(
     'The host no longer has the address on which etcd listens, as after a new DHCP lease.',
     ({ host, address, former, update }) =>
       sentences(
         `${host} now has the address ${address} instead of ${former}.`,
-        update &&
-          `Change that in its configuration and its certificates, if it has any, and run this against another member: \`${update}\`.`,
+        'Change that in its configuration and its certificates, if it has any.',
+        update && `Run this against another member: \`${update}\`.`,
       ),
   ),
   'member-copy-unknown': down<{ unreachable: readonly string[] }>(

@@ -104,7 +104,9 @@ function judgeRepair(
     // etcd-readdress needs all members healthy, or no quorum.
     const { id = '', peerUrls = [] } = seen.etcd.byName[host.member] ?? {}
     const urls = peerUrls.map((url) => url.replace(inUrl(newAddress.former), inUrl(newAddress.address)))
-    const update = `etcdctl member update ${id} --peer-urls=${urls.join(',')}`
+    // A peer URL with a host name stays as it is.
+    const update =
+      urls.join() === peerUrls.join() ? undefined : `etcdctl member update ${id} --peer-urls=${urls.join()}`
     return found('member-address-changed', { ...moved, update }, ...start)
   }
   const all = blockers(host)
