@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
 import { CreateBucketCommand, PutObjectCommand, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3'
 import { allocatePorts, isListening } from './ports.ts'
-import { type StoreKind, storeProgram } from './programs/store-programs.ts'
+import { type StoreKind, condaProgram } from './programs/conda-programs.ts'
 import { ServerProcess } from './server-process.ts'
 
 /** A real server with the interface of S3, on loopback. */
@@ -28,7 +28,7 @@ export async function startStore(
   const directory = mkdtempSync(join(parent, 'quorate-store-'))
   const lease = await allocatePorts(8)
   const [port = 0, ...others] = lease.ports
-  const program = storeProgram(kind) ?? kind
+  const program = condaProgram(kind) ?? kind
   const config = join(directory, 'garage.toml')
   writeFileSync(config, garageConfig(directory, port, others[0] ?? 0))
   mkdirSync(join(directory, 'data'))

@@ -101,8 +101,8 @@ const cacheDirectory = async () => (await import('../dist/lab/programs/binaries.
 
 /** Provides a server with the interface of S3. */
 async function provideObjectStore(kind, say) {
-  const { provideStore } = await import('../dist/lab/programs/store-programs.js')
-  const why = await provideStore(kind, say)
+  const { provideConda } = await import('../dist/lab/programs/conda-programs.js')
+  const why = await provideConda(kind, say)
   if (why !== undefined) say(`The tests of backups in S3 are skipped. ${why}`)
 }
 

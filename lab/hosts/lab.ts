@@ -8,6 +8,7 @@ import { allOrFirstError } from '../lab-host.ts'
 import { controlGroup, makeControlGroup } from './cgroups.ts'
 import { bastion } from './company.ts'
 import { type HostsLab, hostsLab } from './handle.ts'
+import { condaProgram, provideConda } from '../programs/conda-programs.ts'
 import { finishControlPlane } from './kubeadm/api-servers.ts'
 import type { KubernetesParts } from './kubeadm/control-plane.ts'
 import { imageStore } from './kubeadm/image-store.ts'
@@ -47,6 +48,8 @@ export interface HostsLabOptions {
    * its host. The defaults are then etcd 3.5 with the image of 3.6 beside it, and one spare. Default false.
    */
   readonly kubeadm?: boolean
+  /** With `kubeadm`, also runs kube-controller-manager. Default false. */
+  readonly controllers?: boolean
   /** Special hosts. Those with etcd are spares too. */
   readonly extras?: readonly ExtraHost[]
   /** Uses TLS with client certificates, for clients and peers. Default true. */
@@ -94,7 +97,9 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
   const binaries = await binariesFor([version, ...versions])
   const uploadable = await binariesFor([version, ...versions, ...uploads])
   const root = await rootFileSystem(options.packages ?? [], say)
-  const kubernetes = kubeadm ? await kubernetesParts(root, binaries, say) : undefined
+  const kubernetes = kubeadm
+    ? await kubernetesParts(root, binaries, options.controllers ?? false, say)
+    : undefined
   const programs = kubernetes
     ? [await kubernetesLayer(kubernetes.programs, say)]
     : await inTurn(binaries, (each) => etcdLayer(each, say))
@@ -202,12 +207,21 @@ async function binariesFor(versions: readonly string[]): Promise<EtcdBinaries[]>
 async function kubernetesParts(
   root: string,
   binaries: readonly EtcdBinaries[],
+  hasControllers: boolean,
   say: (line: string) => void,
 ): Promise<KubernetesParts> {
   const [etcd] = binaries
   if (etcd === undefined) throw new Error('A lab with kubeadm needs a version of etcd.')
   const programs = await findKubernetes({ onProgress: say })
-  return { programs, etcd, images: await imageStore(root, programs, binaries, say) }
+  const why = hasControllers ? await provideConda('kubernetes-server', say) : undefined
+  if (why !== undefined) throw new Error(why)
+  const controllerManager = hasControllers ? condaProgram('kubernetes-server') : undefined
+  return {
+    programs,
+    etcd,
+    hasControllers,
+    images: await imageStore(root, programs, binaries, controllerManager, say),
+  }
 }
 
 /** Creates the etcd container on a host with Docker, which must be running for this. */

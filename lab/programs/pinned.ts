@@ -209,7 +209,8 @@ function wheel(
 }
 
 /** Packages of conda-forge. Garage has no versions and no object lock, and refuses newer checksums. */
-export const objectStores = {
+export const condaPackages = {
   seaweedfs: { program: 'weed', version: '4.18' },
   garage: { program: 'garage', version: '2.2.0' },
+  'kubernetes-server': { program: 'kube-controller-manager', version: '1.33.4' },
 } as const

@@ -1,12 +1,12 @@
 import { describe } from '@jest/globals'
 import { s3Transport } from '../../activities/etcd/backup/s3-transport.ts'
 import { startStore } from '../../lab/object-store.ts'
-import { type StoreKind, storeProgram } from '../../lab/programs/store-programs.ts'
+import { type StoreKind, condaProgram } from '../../lab/programs/conda-programs.ts'
 
 export { type ObjectStore, setBackup } from '../../lab/object-store.ts'
 
 export const describeWithStore = (kind: StoreKind): ((name: string, tests: () => void) => void) =>
-  storeProgram(kind) ? describe : describe.skip
+  condaProgram(kind) ? describe : describe.skip
 
 /** The SDK's own handler needs `import()`, which Jest lacks. */
 export const startObjectStore = (kind: StoreKind) =>

@@ -42,7 +42,7 @@ const up: Command = {
 
 --with kubeadm sets up h1, h2, … as kubeadm does: a kubelet runs etcd and kube-apiserver as static pods, and each member has the
 name of its host. Its programs come from the directory QUORATE_KUBERNETES, the PATH, the official release, or a build with Go
-that takes half an hour once.
+that takes half an hour once. --with controllers does the same, and adds kube-controller-manager from the PATH or conda-forge.
 
 --company adds the bastion gate and certificates for SSH. This machine reaches only the bastion's SSH server, hosts have no SSH
 to each other, logins print a greeting, and etcd has a disk of its own.`,
@@ -79,12 +79,13 @@ to each other, logins print a greeting, and etcd has a disk of its own.`,
     const kinds = listIn(flags.text('with'))
     const [version, versions] = [flags.text('version'), flags.text('versions')]
     const options = {
-      kubeadm: kinds.includes('kubeadm'),
+      kubeadm: kinds.some((kind) => controlPlanes.includes(kind)),
+      controllers: kinds.includes('controllers'),
       ...(version !== undefined && { version }),
       ...(versions !== undefined && { versions: listIn(versions) }),
       members: count(flags, 'members', 3, 1),
       ...(flags.text('spares') !== undefined && { spares: count(flags, 'spares', 0, 0) }),
-      extras: kinds.filter((kind) => kind !== 'kubeadm').map(extraHost),
+      extras: kinds.filter((kind) => !controlPlanes.includes(kind)).map(extraHost),
       packages: listIn(flags.text('packages')),
       tls: !flags.on('no-tls'),
       ipv6: flags.on('ipv6'),
@@ -143,11 +144,15 @@ const status: Command = {
 
 export const labHosts: readonly Command[] = [install, up, shell, down, status, fault]
 
+const controlPlanes = ['kubeadm', 'controllers']
+
 function extraHost(word: string): ExtraHost {
   const known: readonly ExtraHost[] = ['docker', 'haproxy', 'supervise', 'script']
   const found = known.find((kind) => kind === word)
   if (found === undefined)
-    throw new UsageError(`--with has "${word}", but can only have ${['kubeadm', ...known].join(', ')}.`)
+    throw new UsageError(
+      `--with has "${word}", but can only have ${[...controlPlanes, ...known].join(', ')}.`,
+    )
   return found
 }
 

@@ -16,6 +16,7 @@ import { controlPlaneName, manifests } from './node-files.ts'
 export interface KubernetesParts {
   readonly programs: KubernetesPrograms
   readonly images: ImageStore
+  readonly hasControllers: boolean
   /** The version that the members run. */
   readonly etcd: EtcdBinaries
 }
@@ -96,7 +97,8 @@ async function writeMember(
     ...settingsOf(lab, host, parts),
     etcdFlags: { ...etcdFlags, ...(earlier > 0 && joining) },
   }
-  await runKubeadm(parts.programs.kubeadm, upper, settings, initWithout())
+  const without = parts.hasControllers ? [] : ['control-plane/controller-manager']
+  await runKubeadm(parts.programs.kubeadm, upper, settings, initWithout(...without))
   const member = {
     name: host.name,
     'data-dir': join(upper, dataDir),

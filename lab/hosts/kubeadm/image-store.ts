@@ -23,13 +23,14 @@ export const etcdTag = (version: string): string => `${version}-0`
 export const pauseImage = 'registry.k8s.io/pause:3.10'
 
 /**
- * Returns a store with the images of the API server and of these versions of etcd. It is cached. The hosts' own containerd
+ * Returns a store with the images of the control plane and of these versions of etcd. It is cached. The hosts' own containerd
  * makes it in a few seconds, in a network of its own, so that no lab has to import images.
  */
 export async function imageStore(
   root: string,
   { version, 'kube-apiserver': apiServer }: KubernetesPrograms,
   etcd: readonly EtcdBinaries[],
+  controllerManager: string | undefined,
   say: (line: string) => void,
 ): Promise<ImageStore> {
   const images: readonly Image[] = [
@@ -40,6 +41,10 @@ export async function imageStore(
       command: ['/usr/local/bin/pause', '-P'],
     },
     { reference: `registry.k8s.io/kube-apiserver:v${version}`, programs: { 'kube-apiserver': apiServer } },
+    ...(controllerManager === undefined ? [] : [controllerManager]).map((program) => ({
+      reference: `registry.k8s.io/kube-controller-manager:v${version}`,
+      programs: { 'kube-controller-manager': program, [loader]: loader },
+    })),
     ...etcd.map(({ version, etcd, etcdctl, etcdutl = '' }) => ({
       reference: `registry.k8s.io/etcd:${etcdTag(version)}`,
       programs: { etcd, etcdctl, etcdutl },
@@ -79,6 +84,9 @@ export async function imageStore(
     emptySnapshot: join(result.directory, 'empty.db'),
   }
 }
+
+/** The programs of conda-forge need no library, but are position-independent. */
+const loader = process.arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1'
 
 /** The servers of the script see no network, and end with it. Its mounts are not visible outside. */
 const isolated = ['--mount', '--propagation', 'private', '--net', '--pid', '--fork', '--kill-child']

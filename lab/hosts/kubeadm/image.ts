@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { runCommand } from '../../programs/run-command.ts'
 
@@ -9,7 +9,7 @@ import { runCommand } from '../../programs/run-command.ts'
 export interface Image {
   /** Such as `registry.k8s.io/etcd:3.6.16-0`. */
   readonly reference: string
-  /** Paths on this machine by the name in the image. */
+  /** Paths on this machine by the name in the image, or by an absolute path there. */
   readonly programs: Readonly<Record<string, string>>
   /** The command of the image, for containers that name none. */
   readonly command?: readonly string[]
@@ -21,12 +21,12 @@ export interface Image {
  */
 export async function writeImage(file: string, { reference, programs, command }: Image): Promise<void> {
   const directory = await mkdtemp(`${file}.`)
-  const place = join(directory, 'layer/usr/local/bin')
   try {
-    await mkdir(place, { recursive: true })
     for (const [name, path] of Object.entries(programs)) {
-      await copyFile(path, join(place, name))
-      await chmod(join(place, name), 0o755)
+      const target = join(directory, 'layer', resolve('/usr/local/bin', name))
+      await mkdir(dirname(target), { recursive: true })
+      await copyFile(path, target)
+      await chmod(target, 0o755)
     }
     await pack(join(directory, 'layer'), join(directory, 'layer.tar'), ['.'])
     const config = {

@@ -47,7 +47,6 @@ export async function runKubeadm(
 export function initWithout(...phases: readonly string[]): readonly string[] {
   const never = [
     'preflight',
-    'control-plane/controller-manager',
     'control-plane/scheduler',
     'wait-control-plane',
     'upload-config',

@@ -1,0 +1,38 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { cacheDirectory } from './binaries.ts'
+import { condaPackages } from './pinned.ts'
+import { programOnPath } from './program.ts'
+import { runCommand } from './run-command.ts'
+
+/** Programs that come from the PATH, else from conda-forge. */
+type CondaPackage = keyof typeof condaPackages
+
+/** The servers with the interface of S3 that tests use. */
+export type StoreKind = Exclude<CondaPackage, 'kubernetes-server'>
+
+const cached = (name: CondaPackage): string =>
+  join(cacheDirectory(), `${name}-${condaPackages[name].version}`)
+
+/** Returns undefined if the program is not installed. */
+export function condaProgram(name: CondaPackage): string | undefined {
+  const { program } = condaPackages[name]
+  const own = join(cached(name), 'bin', program)
+  return existsSync(own) ? own : programOnPath(program, process.env['PATH'] ?? '')
+}
+
+/** Installs the program if it is missing. Returns why it cannot, or undefined. */
+export async function provideConda(
+  name: CondaPackage,
+  say: (line: string) => void,
+): Promise<string | undefined> {
+  if (condaProgram(name) !== undefined) return undefined
+  const { program, version } = condaPackages[name]
+  if (spawnSync('micromamba', ['--version']).error)
+    return `Put ${program} of ${name} on the PATH, or install micromamba.`
+  say(`Installing ${name} ${version} from conda-forge …`)
+  const from = ['--override-channels', '-c', 'conda-forge', `${name}=${version}`]
+  await runCommand('micromamba', ['create', '-qy', '-p', cached(name), ...from], { timeoutMs: 10 * 60_000 })
+  return undefined
+}
