@@ -30,6 +30,10 @@ export const wants = (
   events.includes(event) &&
   (clusters === undefined || cluster === undefined || clusters.some((one) => fits(one, cluster)))
 
+/** Such a channel is also told when a problem is over. */
+export const pagesOnFailure = ({ format, events }: NoticeChannel): boolean =>
+  format === 'pagerduty' && events.includes('failed')
+
 const isAddress = (text: string): boolean =>
   /^file:.+$/i.test(text) || (/^https?:\/\/\S+$/i.test(text) && URL.canParse(text))
 

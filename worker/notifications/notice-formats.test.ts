@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { called } from '../../test/chat/slack-blocks.ts'
 import { type Service, startReceivers } from '../../test/support/notice-receivers.ts'
+import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import { notifyChannels } from './notify.ts'
 
 let receivers: Awaited<ReturnType<typeof startReceivers>>
@@ -55,4 +56,28 @@ test('the text of a host mentions nobody, and cannot leave its block', async () 
     expect([before, more]).toEqual(['', []])
     expect([block.includes('evil'), after.includes('evil')]).toEqual([true, false])
   }
+})
+
+test('a problem has one alert in PagerDuty, which its end resolves', async () => {
+  const pager = { url: receivers.urlOf('pagerduty'), key: 'env:QUORATE_TEST_PAGER' }
+  const channels = { pager: { ...pager, format: 'pagerduty', events: ['failed'] } } as const
+  const alertOf = async (id: string, more: Pick<NotifyRequest, 'event' | 'problem'>) => {
+    const request = { run: { ...run, id, key: id }, step: '', name: 'end', text: 'A text.', ...more }
+    expect(await notifyChannels(request, async () => channels, links)).toMatchObject({ told: ['pager'] })
+    const { event_action, dedup_key } = receivers.taken('pagerduty').at(-1)
+    return `${event_action} ${dedup_key}`
+  }
+  expect([
+    await alertOf('a', { event: 'failed', problem: { key: 'a/gap', isOver: false } }),
+    await alertOf('a', { problem: { key: 'a/gap', isOver: true } }),
+    await alertOf('nightly-2027-03-01T02:00:00Z', { event: 'failed' }),
+    await alertOf('nightly-2027-03-02T02:00:00Z', { event: 'failed' }),
+    await alertOf('nightly-2027-03-03T02:00:00Z', { event: 'done' }),
+  ]).toEqual([
+    'trigger quorate/a/gap',
+    'resolve quorate/a/gap',
+    'trigger quorate/nightly',
+    'trigger quorate/nightly',
+    'resolve quorate/nightly',
+  ])
 })

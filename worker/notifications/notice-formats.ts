@@ -1,5 +1,5 @@
 import { oneLine, shortened } from '../../dsl/util/text.ts'
-import type { NoticeEvent } from '../../workflows/contract/notices.ts'
+import type { NoticeEvent, NotifyRequest } from '../../workflows/contract/notices.ts'
 
 /** A notice in Quorate's own format. It is the body of a POST request, or a line in a file. */
 export interface NoticeBody {
@@ -16,6 +16,8 @@ export interface NoticeBody {
   readonly step: string
   /** The ID of the notice. A notice can arrive twice with the same ID, if the worker dies after sending it. */
   readonly id: string
+  /** The problem that this notice begins or ends, if it outlasts a run. */
+  readonly problem?: NotifyRequest['problem']
   /** ISO time in UTC. */
   readonly at: string
 }
@@ -122,16 +124,17 @@ function teams(notice: NoticeBody): object {
 }
 
 /**
- * An event of the Events API v2. A run has one alert, which an answer or a good end resolves.
+ * An event of the Events API v2. A run has one alert, which an answer or a good end resolves. So has a problem.
  * https://developer.pagerduty.com/docs/events-api-v2-overview
  */
 function pagerduty(notice: NoticeBody, key = ''): object {
-  const { event, id, run, runbook, cluster, text, at } = notice
+  const { event, id, run, runbook, cluster, text, at, problem } = notice
   const alert = {
     routing_key: key,
-    dedup_key: `quorate/${event === 'step' ? id : id.split('/', 1)[0]}`.slice(0, 255),
+    dedup_key: `quorate/${problem?.key ?? (event === 'step' ? id : id.split('/', 1)[0])}`.slice(0, 255),
   }
-  if (event === 'answered' || event === 'done') return { ...alert, event_action: 'resolve' }
+  if (event === 'answered' || event === 'done' || problem?.isOver)
+    return { ...alert, event_action: 'resolve' }
   return {
     ...alert,
     event_action: 'trigger',

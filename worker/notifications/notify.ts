@@ -5,7 +5,7 @@ import { secrets } from '../../activities/common/redact/secrets.ts'
 import { reportPage, runPage, type UiNamespace } from '../../views/pages/run-page.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { NoticeResult } from '../../workflows/contract/ports.ts'
-import { type NoticeChannel, type Channels, wants } from './channels.ts'
+import { type NoticeChannel, type Channels, pagesOnFailure, wants } from './channels.ts'
 import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../../dsl/util/json.ts'
 import { authorityHint, messageOf } from '../../dsl/util/text.ts'
@@ -29,7 +29,11 @@ export async function notifyChannels(
   if (channels instanceof Error)
     return { told: [], failed: [{ channel: 'anybody', reason: channels.message }] }
   const body = bodyOf(request, links)
-  const wanting = Object.entries(channels).filter(([, channel]) => wants(channel, body.event, body.cluster))
+  const wanting = Object.entries(channels).filter(
+    ([, channel]) =>
+      wants(channel, body.event, body.cluster) ||
+      (body.problem?.isOver && pagesOnFailure(channel) && wants(channel, 'failed', body.cluster)),
+  )
   const names = request.to ?? wanting.map(([name]) => name)
   const results = await Promise.all([...new Set(names)].map((name) => send(name, channels, body)))
   return {
@@ -39,7 +43,7 @@ export async function notifyChannels(
 }
 
 function bodyOf(
-  { run, step, text, event, name = step }: NotifyRequest,
+  { run, step, text, event, name = step, problem = problemOfSeries(run.id, event) }: NotifyRequest,
   { ui, recordUrl }: NoticeLinks,
 ): NoticeBody {
   const { id, key, runbook, cluster } = run
@@ -53,9 +57,22 @@ function bodyOf(
     ...(cluster !== undefined && { cluster }),
     step,
     id: `${key}/${name}`,
+    ...(problem && { problem }),
     at: new Date().toISOString(),
   }
 }
+
+/** The failures of a schedule's runs are one problem, which its next success ends. */
+function problemOfSeries(runId: string, event: NotifyRequest['event']): NotifyRequest['problem'] {
+  const key = seriesOf(runId)
+  return key === undefined || (event !== 'failed' && event !== 'done')
+    ? undefined
+    : { key, isOver: event === 'done' }
+}
+
+/** Temporal appends the time to the ID of a scheduled run: https://docs.temporal.io/schedule#action. */
+export const seriesOf = (runId: string): string | undefined =>
+  /^(.+)-\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.exec(runId)?.[1]
 
 interface Sent {
   readonly channel: string

@@ -1,3 +1,5 @@
+import { type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
+import { seriesOf } from '../notifications/notify.ts'
 import type { Client } from '@temporalio/client'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { InputError } from '../../activities/common/failure.ts'
@@ -154,16 +156,20 @@ export async function withContext(
     expressionSteps: limits.steps,
     marks: true,
     taskTimeoutMs: workflowTaskTimeout,
-    announces: await announcing(options),
+    announces: await announcing(options, run.id),
     ui,
     ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
   }
 }
 
 /** A broken channel file may be repaired before the run needs it. */
-async function announcing({ channels, remindAfterMs }: BeginOptions): Promise<Announcing> {
+async function announcing({ channels, remindAfterMs }: BeginOptions, runId: string): Promise<Announcing> {
+  const eventsOf = (channel: NoticeChannel) =>
+    pagesOnFailure(channel) && seriesOf(runId) !== undefined
+      ? [...channel.events, 'done' as const]
+      : channel.events
   const events = await channels().then(
-    (all) => [...new Set(Object.values(all).flatMap((channel) => channel.events))],
+    (all) => [...new Set(Object.values(all).flatMap(eventsOf))],
     () => ['waiting', 'reminder', 'answered', 'failed', 'done'] as const,
   )
   return { events, remindAfterMs }

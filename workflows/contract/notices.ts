@@ -17,6 +17,8 @@ export interface NotifyRequest {
   readonly event?: Exclude<NoticeEvent, 'step'>
   /** Tells this notice from the others of the run. By default the step. */
   readonly name?: string
+  /** A problem that outlasts a run, and has one alert. */
+  readonly problem?: { readonly key: string; readonly isOver: boolean }
 }
 
 /** How a run tells people about itself. */
