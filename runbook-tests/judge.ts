@@ -177,11 +177,13 @@ const endsAtDiff = (expected: string | undefined, { endedMs }: PlayedRun): reado
     : [`expected ${isoTime(parseMoment(expected))}, but it is ${isoTime(endedMs)}`]
 
 function stepsDiff(expected: Readonly<Record<string, string>>, { steps }: PlayedRun): readonly string[] {
+  const isNotNeeded = (path: string) =>
+    steps.some((group) => group.status === 'notNeeded' && path.startsWith(`${group.step}/`))
   return Object.entries(expected).flatMap(([name, status]) => {
     const meant = steps.filter(({ step }) => matchesStep(name, step))
     if (meant.length === 0) return [`${name}: the run did not reach it`]
     return meant
-      .filter((view) => view.status !== status)
+      .filter((view) => view.status !== status && !(status === 'notNeeded' && isNotNeeded(view.step)))
       .map(({ step, status: actual }) => `${step}: expected ${status}, but it is ${actual}`)
   })
 }
