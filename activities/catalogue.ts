@@ -66,6 +66,7 @@ import { readdressCheck } from './etcd/readdress/check.ts'
 import { redirect, redirectEnd } from './etcd/readdress/redirect.ts'
 import { certificatesSign } from './etcd/readdress/sign.ts'
 import { source } from './etcd/readdress/source.ts'
+import { timelineBegin, timelineCancel } from './etcd/restore/begin-timeline.ts'
 import { backupPoint } from './etcd/changes/find-point.ts'
 import { keysLocate } from './etcd/keys/locate.ts'
 import { keysDiscard, keysPut, keysUndo } from './etcd/keys/put.ts'
@@ -134,6 +135,8 @@ const all: readonly Action[] = [
   backupPrune,
   backupDrill,
   backupPoint,
+  timelineBegin,
+  timelineCancel,
   changesApply,
   keysSince,
   keysLocate,

@@ -82,5 +82,6 @@ test('a planned restore reads nothing between the stop and the start', async () 
     'etcd.config.write',
     'etcd.restore',
     'service.enable',
+    'timeline.begin',
   ])
 })

@@ -36,10 +36,17 @@ steps:
           steps.kept.backups.exists(b,
           b.sha256 == steps.backup.sha256 && b.path == steps.backup.path && b.state != "broken")
         else: The new backup ${{ steps.backup.path }} on ${{ steps.backup.host }} is missing or has changed.
-  - id: retention
+  - id: pruning
+    name: remove old backups
     if: inputs.prune
-    uses: backup.prune
-    onFailure: fail
+    steps:
+      - id: retention
+        uses: backup.prune
+        onFailure: fail
+      - name: tell people of problems with the retention
+        if: steps.retention.problems.size() > 0
+        notify:
+          message: 'Old backups of ${{ inputs.cluster }} may remain: ${{ steps.retention.problems.join(" ") }}'
 
 outputs:
   host: ${{ steps.backup.host }}

@@ -13,6 +13,8 @@ given:
     leased: { count: 0, names: [] }
     same: 4
   keys.put: { done: 2, passedNames: [] }
+  kubernetes.inspect:
+    hosts: [{ host: host-1, reachable: true, kubelet: true, runs: [kube-controller-manager], waits: [], unmanaged: [] }]
 
 tests:
   - name: keys come from the history, after a question that names them
@@ -49,3 +51,24 @@ tests:
   - name: a time that no backup has changes nothing
     given: { keys.locate: { refused: demo has no sound backup. } }
     expect: { end: failed, changes: [] }
+
+  - name: the controller managers are stopped while a namespace is written
+    inputs: { prefix: '', namespace: shop }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: kube-controller-manager stops on host-1 }]
+      changes: [keys.stage, kubernetes.stop: { host: host-1 }, keys.put, kubernetes.start: { host: host-1 }]
+
+  - name: and are started again by a rollback
+    inputs: { prefix: '', namespace: shop }
+    given: { keys.put: { unknown: no answer } }
+    decide: [approve, rollback]
+    expect: { end: rolledBack, includes: [kubernetes.stop, keys.undo, kubernetes.start] }
+
+  - name: the question warns of one that cannot be stopped
+    inputs: { prefix: /registry/configmaps/ }
+    given: { kubernetes.inspect: { hosts: [{ host: host-1, reachable: false, kubelet: false }] } }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: cannot stop kube-controller-manager on host-1 }]
+      never: [kubernetes.stop]

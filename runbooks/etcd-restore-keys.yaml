@@ -8,6 +8,7 @@ description: |
   it, else from the backups. It shows which keys would come back, and asks. It writes only keys that do not exist, unless
   `overwrite` is set, and none that a client has written meanwhile. Keys with a lease do not come back. No value reaches
   the record, the chat or Temporal. The output `undo` is the command that takes the keys away again.
+  For objects of Kubernetes it stops the controller managers while it writes, or their garbage collector would delete them.
 inputs:
   cluster: { type: cluster, description: The cluster }
   key: { type: string, default: '', description: One key }
@@ -18,6 +19,8 @@ inputs:
     default: ''
     description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago. Default: before the last deletion'
   revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
+  timeline:
+    { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
   overwrite: { type: boolean, default: false, description: Also give existing keys their former value }
   host: { type: string, default: '', description: "The host of the cluster to work on. Default: a follower's" }
 with:
@@ -38,6 +41,7 @@ checks:
       namespace: ${{ inputs.namespace }}
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
+      timeline: ${{ inputs.timeline }}
   - set:
       hosts: >-
         ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
@@ -45,6 +49,27 @@ checks:
   - set:
       host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
       snapshot: ''
+      controllers: ${{ [""].take(0) }}
+      collector: ''
+  - id: kubernetes # The garbage collector remembers which owners were absent, until it is restarted.
+    if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
+    steps:
+      - id: plane
+        uses: kubernetes.inspect
+        allowProblems: true
+      - set:
+          controllers: >-
+            ${{ steps.plane.hosts.map(h, h.kubelet && "kube-controller-manager" in h.runs + h.waits, h.host) }}
+          beyond: >-
+            ${{ steps.plane.hosts.map(h, !h.reachable || "kube-controller-manager" in h.unmanaged + (h.kubelet ? [] : h.runs),
+            h.host) }}
+      - set:
+          collector: >-
+            ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager stops on " + vars.controllers.join(", ") +
+            " during the write, so that its garbage collector keeps the objects. Pods keep running. "
+            }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "" :
+            "WARNING: this run cannot stop kube-controller-manager" + (vars.beyond.size() == 0 ? "" : " on " + vars.beyond.join(", ")) +
+            ". If one runs, its garbage collector may delete restored objects that have an owner. Stop it before you approve, and start it afterwards." }}
 
 steps:
   - phase: Read the former keys
@@ -103,12 +128,26 @@ steps:
         ${{ steps.staged.overwritten.names.join(", ") }}
 
 
-        ${{ vars.others }}
+        ${{ vars.others }} ${{ vars.collector }}
 
   - phase: Write them
+  - id: stopControllers
+    if: vars.controllers.size() > 0
+    call: kubernetes.stop-everywhere
+    with: { hosts: '${{ vars.controllers }}', what: the controller manager, components: [kube-controller-manager] }
   - id: put
     uses: keys.put
     undo: keys.undo
+  - id: startControllers
+    if: vars.controllers.size() > 0
+    steps:
+      - call: kubernetes.start-everywhere
+        with: { hosts: '${{ vars.controllers }}', what: the controller manager, components: [kube-controller-manager] }
+      - name: the controller managers run again
+        gate: kubernetes.inspect
+        until: gate.hosts.all(h, !(h.host in vars.controllers) || "kube-controller-manager" in h.runs)
+        timeout: 10m
+        else: The keys are back, but not every controller manager runs. Read the kubelet's log there.
 
 outputs:
   from: ${{ steps.found.point.text }}

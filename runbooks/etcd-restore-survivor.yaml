@@ -118,6 +118,10 @@ steps: # After a rejection, a person decides whether the fenced members start ag
           initialCluster: ${{ steps.force.peerUrls.map(url, vars.chosen.member + '=' + url).join(',') }}
           state: existing
           settings: { force-new-cluster: '' } # With this setting, etcd would make a new cluster at every start.
+      - uses: timeline.begin
+        with:
+          hosts: ${{ [vars.chosen.host] }}
+          branch: ${{ steps.question.branch }}
       - uses: service.enable
       - uses: service.start
         with:

@@ -14,6 +14,8 @@ inputs:
   cluster: { type: cluster, description: The cluster to restore }
   time: { type: string, default: '', description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago' }
   revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
+  timeline:
+    { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
   acknowledgeUnreachable:
     type: list
     default: []
@@ -58,11 +60,13 @@ checks:
     with:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
+      timeline: ${{ inputs.timeline }}
+      verify: false
   - set:
       since: { revision: -1, created: 0, changed: 0, older: 0, names: '${{ [""].take(0) }}' }
       backup: ''
   - id: counted
-    if: '!steps.survey.lost && steps.before.clusterId == steps.point.clusterId'
+    if: '!steps.survey.lost && steps.before.clusterId == steps.point.clusterId && steps.point.ownership == "own"'
     steps:
       - id: since
         uses: keys.since

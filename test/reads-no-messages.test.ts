@@ -10,7 +10,7 @@ const root = resolve(__dirname, '..')
 
 /** The files that read the messages of another program. */
 const readsOthers: Readonly<Record<string, string>> = {
-  'activities/etcd/backup/s3.ts': 'the S3 server',
+  'activities/etcd/backup/s3-remove.ts': 'the S3 server',
   'activities/etcd/client/token.ts': 'etcd',
   'activities/etcd/config/refused-settings.ts': 'etcd',
   'activities/etcd/managers/exit-cause.ts': 'etcd',

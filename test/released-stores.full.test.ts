@@ -26,6 +26,7 @@ import { openChatStore } from '../chatops/core/store.ts'
 import { readPlan } from '../client/plan-file.ts'
 import { setBackup } from '../lab/object-store.ts'
 import { loadOwn } from '../worker/runbooks/own-actions.ts'
+import { restored } from './support/changes.ts'
 import { quorate } from './support/command.ts'
 import { startLabActions } from './support/lab-actions.ts'
 import { all, record } from './support/record.ts'
@@ -253,4 +254,24 @@ describe('what bb3342c8 stored', () => {
       await actions.close()
     }
   })
+})
+
+test('timelines and merged changes are usable without any data on the hosts', async () => {
+  execFileSync('tar', ['-xzf', file('timeline-1/backups.tar.gz'), '-C', directory])
+  const { marks, lost } = JSON.parse(readFileSync(file('witness.json'), 'utf8'))
+  const actions = await startLabActions({ members: 1 })
+  try {
+    await actions.lab.kill('h1')
+    rmSync(actions.lab.host('h1').layout.dataDir, { recursive: true })
+    setBackup(actions.lab.inventory, { host: 'h2', directory: file('backups'), continuous: true })
+    // The place also has the backups of a second cluster.
+    for (const { time, keys } of [marks.at(0), marks.at(-1)])
+      expect(await restored(actions, { time })).toEqual({
+        keys,
+        point: expect.objectContaining({ ownership: 'unknown' }),
+      })
+    await expect(restored(actions, { time: lost[0] })).rejects.toThrow('nearest restorable times')
+  } finally {
+    await actions.close()
+  }
 })

@@ -20,7 +20,8 @@ import { loadWorkflowBundle } from './workflow-bundle.ts'
 import { type Channels, readChannels } from './notifications/channels.ts'
 import { startCollecting } from './record/collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './settings/configuration.ts'
-import { keepContinuousBackups, storeChanges } from './steps/continuous-backup.ts'
+import { keepContinuousBackups } from './steps/continuous-backup.ts'
+import { Followers } from './steps/followers.ts'
 import { ownLocks } from './locks/holder.ts'
 import { loadInventory } from './inventory/inventory.ts'
 import { shareInventory } from './inventory/shared.ts'
@@ -175,6 +176,15 @@ async function serve(
     handBack,
     log,
   })
+  const followers = new Followers({
+    client,
+    taskQueue,
+    gate,
+    environment,
+    say,
+    notify: (request) =>
+      notifyChannels(request, () => channelsOf(configuration), { ui: uiUrl ? shared.ui : undefined }),
+  })
   const worker = await Worker.create({
     connection,
     namespace,
@@ -184,19 +194,7 @@ async function serve(
     activities: createActivities({
       ...shared,
       environment,
-      storeChanges: async (cluster) =>
-        configuration.continuousBackup
-          ? storeChanges(cluster, {
-              client,
-              gate,
-              environment,
-              say,
-              notify: (request) =>
-                notifyChannels(request, () => channelsOf(configuration), {
-                  ui: uiUrl ? shared.ui : undefined,
-                }),
-            })
-          : undefined,
+      storeChanges: async (cluster) => (configuration.continuousBackup ? followers.take(cluster) : undefined),
       marks,
       authority,
       gate,
@@ -233,11 +231,21 @@ async function serve(
   })
   const inventoryNow = () => environment.inventory()
   const keepers = [
+    followers,
     marks.keep(),
     ...silences.map((one) => one.keep()),
     keepCatalogue({ ...shared, inventory: inventoryNow }),
     ...(configuration.continuousBackup
-      ? [keepContinuousBackups({ client, taskQueue, heartbeatTimeoutMs, inventory: inventoryNow, say })]
+      ? [
+          keepContinuousBackups({
+            client,
+            taskQueue,
+            heartbeatTimeoutMs,
+            isRunning: (name) => followers.has(name),
+            inventory: inventoryNow,
+            say,
+          }),
+        ]
       : []),
   ]
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])

@@ -122,6 +122,8 @@ export class RecoveryCollector {
     if (action === 'snapshot.distribute')
       this.#snapshot = { host: input['host'], path: input['path'], backups: output['backups'] }
     if (action === 'backup.point') this.#point = output
+    if (action === 'recover.question' && recordOf(output['point'])['path'])
+      this.#point = recordOf(output['point'])
     if (action === 'changes.apply') this.#changed = output['path']
     if (action === 'survivor.try') this.#tried(String(input['host']), output)
     if (this.#source === undefined) return

@@ -4,12 +4,13 @@ import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
 import { roomIn, table } from '../view/table.ts'
+import { timelineLines } from '../view/timelines.ts'
 import { plainLine } from '../view/terminal.ts'
 
 export const backups: Command = {
   name: 'backups',
   usage: '[CLUSTER] [--verify] [--inventory FILE]',
-  summary: 'list the backups in all places',
+  summary: 'list the backups in all places, and draw the restorable times',
   details: `The command reads the inventory as \`quorate inventory check\` does, and asks the hosts and buckets from this machine. It
 needs no worker, and changes nothing. PLACE and PATH are the inputs snapshotHost and snapshotPath of a restore. Exit code 1
 means that a place did not answer, or that something is broken.`,
@@ -36,12 +37,14 @@ means that a place did not answer, or that something is broken.`,
       flags.on('verify'),
     )
     const rows = clusters.flatMap(({ cluster, backups: all }) =>
-      all.map(({ takenAt, revision, sizeBytes, state, host, path }) => [
+      all.map(({ takenAt, revision, sizeBytes, state, ownership, host, path }) => [
         cluster,
         takenAt.replace(/\.\d+Z$/, 'Z'),
         String(revision),
         bytesText(sizeBytes),
-        state,
+        ownership === 'own'
+          ? state
+          : `${state}, ${ownership === 'abandoned' ? ownership : `${ownership} lineage`}`,
         host,
         path,
       ]),
@@ -55,8 +58,11 @@ means that a place did not answer, or that something is broken.`,
     if (flags.on('json')) terminal.out(JSON.stringify({ clusters }, null, 2))
     else {
       terminal.out(rows.length > 0 ? table(head, rows, roomIn(terminal)) : 'No backup was found.')
-      for (const { cluster, latest } of clusters)
+      for (const { cluster, latest, timelines } of clusters) {
+        if (latest || timelines.length > 1)
+          for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(plainLine(line))
         if (latest) terminal.out(plainLine(`${cluster}: ${continuousText(latest)}`))
+      }
       for (const problem of problems) terminal.err(plainLine(problem))
     }
     return problems.length === 0 ? exitCodes.done : exitCodes.failed

@@ -5,7 +5,10 @@ import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
 import { whyUndecryptable } from '../../activities/etcd/backup/age.ts'
-import { describeBackups } from '../../activities/etcd/backup/view.ts'
+import { readRepository, type Repository } from '../../activities/etcd/backup/repository.ts'
+import { findRanges, type RestorableRange } from '../../activities/etcd/changes/ranges.ts'
+import type { TimelineView } from '../view/timelines.ts'
+import { byPreference, describeBackups } from '../../activities/etcd/backup/view.ts'
 import { findLatestPoint } from '../../activities/etcd/changes/point.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 
@@ -18,8 +21,14 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
     const context = await createReadingContext(environment, { run }, stop.signal)
     const read = async (name: string) => {
       const cluster = clusterNamed(inventory, name)
-      const kept = await describeBackups(context, cluster, verify ? Infinity : 0)
-      const latest = await findLatestPoint(context, cluster, kept, { read: verify, everywhere: true })
+      const found = await readRepository(context, cluster)
+      const kept = await describeBackups(context, found, verify ? Infinity : 0)
+      const newest = byPreference(found)
+        .map((one) => kept.backups[found.backups.indexOf(one)])
+        .find((view) => view?.state !== 'broken')
+      const search = { read: verify ? 'all' : 'end', everywhere: true } as const
+      const latest = newest && (await findLatestPoint(context, cluster, found, newest, search))
+      const restorable = await findRanges(context, cluster, found)
       const keys = new Map(
         kept.found.backups.map(({ manifest: { recipients } }) => [recipients.join(), recipients]),
       )
@@ -28,12 +37,49 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
           ? [...keys.values()].filter(({ length }) => length > 0)
           : []
       const locked = await Promise.all(tried.map((recipients) => whyUndecryptable(cluster, recipients)))
-      const unknown = [...kept.unknown, ...new Set(locked.filter((why) => why !== undefined))]
-      return { cluster: name, backups: kept.backups, latest: latest ?? null, unknown }
+      const unknown = [
+        ...kept.unknown,
+        ...restorable.unknown,
+        ...new Set(locked.filter((why) => why !== undefined)),
+      ]
+      return {
+        cluster: name,
+        backups: kept.backups,
+        latest: latest ?? null,
+        timelines: timelineViews(found, restorable.ranges),
+        unknown,
+      }
     }
     return await withRedaction(() => collect(inOrder(names, 8, read)))
   } finally {
     stop.abort()
     await environment.close()
   }
+}
+
+/** Those of the cluster come first, the earliest on top. */
+function timelineViews({ lineage }: Repository, ranges: readonly RestorableRange[]): TimelineView[] {
+  const own = lineage.eras.map(({ id }) => id).toReversed()
+  const timeOf = (ms: number) => new Date(ms).toISOString()
+  return [...new Set([...own, ...ranges.map(({ timeline }) => timeline)])].map((id) => {
+    const record = lineage.record(id)
+    const past = lineage.history.has(id) ? 'earlier' : 'abandoned'
+    return {
+      id,
+      state: lineage.isGuess
+        ? 'unknown'
+        : own.includes(id)
+          ? id === own.at(-1)
+            ? 'current'
+            : past
+          : 'other',
+      restore:
+        record?.origin === 'restore'
+          ? { at: timeOf(record.beganMs), parent: record.parent, revision: record.revision }
+          : null,
+      ranges: ranges
+        .filter(({ timeline }) => timeline === id)
+        .map(({ fromMs, untilMs }) => ({ from: timeOf(fromMs), until: timeOf(untilMs) })),
+    }
+  })
 }

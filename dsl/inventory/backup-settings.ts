@@ -31,9 +31,11 @@ export interface S3Bucket {
   readonly region: string
   /** Missing for Amazon's own S3. */
   readonly endpoint?: string
-  /** References to secrets. */
-  readonly accessKey: string
-  readonly secretKey: string
+  /** The credentials are those of the worker's machine or pod. */
+  readonly role?: 'instance' | 'pod'
+  /** References to secrets; missing with a role. */
+  readonly accessKey?: string
+  readonly secretKey?: string
   readonly sessionToken?: string
 }
 
@@ -41,6 +43,7 @@ export interface ContinuousBackup {
   /** How long changes are kept. */
   readonly keepMs: number
   readonly snapshotEveryMs: number
+  readonly storeEveryMs: number
 }
 
 /** True for the name of a bucket or of the worker's machine. No host of an inventory begins with `@`. */
@@ -77,8 +80,12 @@ const s3 = z.strictObject({
     .string()
     .regex(/^[\w-]{1,63}$/, { error: 'Write a region such as eu-central-1.' })
     .default('us-east-1'),
-  accessKey: reference('The ID of the access key'),
-  secretKey: reference('The secret of the access key'),
+  role: z
+    .enum(['instance', 'pod'])
+    .describe("Use the role of the worker's EC2 instance or pod instead of an access key.")
+    .optional(),
+  accessKey: reference('The ID of the access key').optional(),
+  secretKey: reference('The secret of the access key').optional(),
   sessionToken: reference('The token of temporary credentials').optional(),
 })
 
@@ -117,6 +124,7 @@ export const backupSchema = z.strictObject({
     .string()
     .describe('A continuous backup starts etcd-backup when the newest snapshot is older.')
     .default('6h'),
+  storeEvery: z.string().describe('How often a continuous backup stores new changes.').default('1s'),
 })
 
 export type BackupSource = z.output<typeof backupSchema>
@@ -142,6 +150,16 @@ export function backupComplaints(source: BackupSource): readonly BackupComplaint
           message: 'A place has either "s3", or "host" with an optional "directory".',
         },
     ),
+    ...named.map(
+      ([name, { s3: at }]) =>
+        at !== undefined &&
+        (at.role
+          ? [at.accessKey, at.secretKey, at.sessionToken].some(Boolean)
+          : !(at.accessKey && at.secretKey)) && {
+          path: ['places', name, 's3'],
+          message: 'A bucket has either "accessKey" and "secretKey", or "role".',
+        },
+    ),
     named.length > mostPlaces && { path: ['places'], message: `A cluster has at most ${mostPlaces} places.` },
     new Set(where).size < where.length && { path: ['places'], message: 'Two places are the same.' },
     written.length === 0 && {
@@ -158,6 +176,7 @@ export function backupComplaints(source: BackupSource): readonly BackupComplaint
     durationComplaint('maxAge', source.maxAge),
     durationComplaint('keepChanges', source.keepChanges, ['1m', '31d']),
     durationComplaint('snapshotEvery', source.snapshotEvery, ['1m', '7d']),
+    durationComplaint('storeEvery', source.storeEvery, ['1s', '30s']),
   ]
   return complaints.filter((one) => one !== false)
 }
@@ -179,14 +198,20 @@ const msOf = (text: string): number => parseDuration(text) ?? Number.NaN
 
 /** `resolve` makes a path of the worker absolute. The source has no complaints. */
 export function backupFrom(source: BackupSource, resolve: (path: string) => string): BackupStore {
-  const { recipients, identity, keep, maxAge, continuous, keepChanges, snapshotEvery } = source
+  const { recipients, identity, keep, maxAge, continuous, keepChanges, snapshotEvery, storeEvery } = source
   return {
     places: placesOf(source, resolve),
     recipients,
     ...(identity !== undefined && { identity: resolve(identity) }),
     keepCount: keep,
     ...(maxAge !== undefined && { keepMs: msOf(maxAge) }),
-    ...(continuous && { continuous: { keepMs: msOf(keepChanges), snapshotEveryMs: msOf(snapshotEvery) } }),
+    ...(continuous && {
+      continuous: {
+        keepMs: msOf(keepChanges),
+        snapshotEveryMs: msOf(snapshotEvery),
+        storeEveryMs: msOf(storeEvery),
+      },
+    }),
   }
 }
 
@@ -204,7 +229,7 @@ function placesOf(source: BackupSource, resolve: (path: string) => string): read
 }
 
 function inBucket(name: string, source: z.output<typeof s3>, resolve: (path: string) => string): StorePlace {
-  const { bucket, region, prefix, endpoint, accessKey, secretKey, sessionToken } = source
+  const { bucket, region, prefix, endpoint, role, accessKey, secretKey, sessionToken } = source
   const resolved = (text: string): string =>
     text.replace(/^file:(.+)$/, (_, path: string) => `file:${resolve(path)}`)
   return {
@@ -214,8 +239,9 @@ function inBucket(name: string, source: z.output<typeof s3>, resolve: (path: str
       bucket,
       region,
       ...(endpoint !== undefined && { endpoint: endpoint.replace(/\/$/, '') }),
-      accessKey: resolved(accessKey),
-      secretKey: resolved(secretKey),
+      ...(role !== undefined && { role }),
+      ...(accessKey !== undefined && { accessKey: resolved(accessKey) }),
+      ...(secretKey !== undefined && { secretKey: resolved(secretKey) }),
       ...(sessionToken !== undefined && { sessionToken: resolved(sessionToken) }),
     },
   }

@@ -32,21 +32,16 @@ steps:
       - id: survivor
         call: etcd.try-survivor
         onFailure: pause
-      - set:
-          choice: ${{ steps.survivor }}
-  - set:
-      host: ${{ vars.choice.host }}
-      path: ${{ vars.choice.path }}
-  - if: vars.point.path != "" && !inputs.choice.planned # The survey has read only the names of the changes.
+      - set: { choice: '${{ steps.survivor }}' }
+  - if: vars.point.path != "" && vars.point.changesPath == "" && !inputs.choice.planned # A place with changes may answer now.
     steps:
       - id: point
         uses: backup.point
-        with:
-          clusterId: ${{ vars.point.clusterId }}
-      - set:
-          point: ${{ steps.point }}
-          host: ${{ steps.point.host }}
-          path: ${{ steps.point.path }}
+        with: { clusterId: '${{ vars.point.clusterId }}', verify: false }
+      - set: { point: '${{ steps.point }}' }
+  - set:
+      host: '${{ vars.point.path == "" ? vars.choice.host : vars.point.host }}'
+      path: '${{ vars.point.path == "" ? vars.choice.path : vars.point.path }}'
   - id: changes
     name: add the changes of the continuous backup
     if: vars.point.changesPath != ""
@@ -69,7 +64,9 @@ steps:
             else: 'This snapshot cannot be used: ${{ steps.checked.why }}'
       - id: applied
         uses: changes.apply
+        with: { orEarlier: '${{ !inputs.choice.planned }}' }
       - set:
+          point: '${{ steps.applied.point.path == "" ? vars.point : steps.applied.point }}'
           host: ${{ inputs.plan.hosts[0] }}
           path: ${{ steps.applied.path }}
           refusesLogin: ${{ steps.applied.refusesLogin }}

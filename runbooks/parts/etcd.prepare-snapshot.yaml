@@ -21,6 +21,7 @@ steps:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
       clusterId: ${{ inputs.clusterId }}
+      verify: false
   - id: fetched
     name: '${{ inputs.host }}: bring the snapshot there'
     uses: snapshot.distribute
@@ -59,7 +60,7 @@ steps:
           path: ${{ steps.applied.path }}
           keys: ${{ steps.applied.keys }}
           refusesLogin: ${{ steps.applied.refusesLogin }}
-          problems: ${{ steps.applied.problems }}
+          problems: ${{ steps.applied.point.problems.filter(p, !(p in steps.point.problems)) + steps.applied.problems }}
           notCompared: ${{ steps.applied.notCompared }}
 outputs:
   host: ${{ vars.host }}

@@ -16,6 +16,7 @@ with:
   host: ${{ seat.host }}
   hosts: ${{ inputs.plan.hosts }}
   initialCluster: ${{ inputs.plan.initialCluster }}
+  branch: ${{ inputs.restore.branch }}
 steps:
   - if: inputs.choice.way != "survivor" # etcd.try-survivor has done it.
     call: etcd.fence
@@ -56,6 +57,8 @@ steps:
       - id: allow
         uses: service.enable
         undo: service.disable
+  - uses: timeline.begin
+    undo: timeline.cancel
   - id: start # The members start together, because none of them serves before a quorum runs.
     uses: service.startTogether
     skippable: true

@@ -1,9 +1,6 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { parseDocument } from 'yaml'
-import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { approve } from '../hosts/decisions.ts'
+import { offerVersion } from '../support/binaries.ts'
 import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
 import { untilSound } from '../support/membership.ts'
 import { startRun, startWorld, whileWriting, type World } from '../support/world.ts'
@@ -12,18 +9,7 @@ let world: World
 let version: string
 beforeAll(async () => {
   world = await startWorld({ version: '3.5' })
-  const { version: next, ...programs } = await createBinaryFinder().etcd('3.6')
-  version = next
-  // The worker uploads the binaries from its own machine.
-  const binaries = join(world.directory, 'binaries')
-  mkdirSync(join(binaries, version), { recursive: true })
-  for (const [name, path] of Object.entries(programs))
-    if (path) symlinkSync(path, join(binaries, version, name))
-  const inventory = parseDocument(readFileSync(world.lab.inventory, 'utf8'))
-  inventory.setIn(['clusters', 'demo', 'binaries'], binaries)
-  for (const { name, layout } of world.lab.hosts)
-    inventory.setIn(['hosts', name, 'etcd', 'versionsDir'], join(layout.root, 'versions'))
-  writeFileSync(world.lab.inventory, inventory.toString())
+  version = await offerVersion(world, '3.6')
 }, 180_000)
 afterAll(() => world?.close(), 60_000)
 

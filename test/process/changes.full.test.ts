@@ -3,16 +3,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Etcd3, IRequestOp } from 'etcd3'
 import fc from 'fast-check'
-import { unrecorded } from '../../activities/engine/action/record.ts'
-import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
-import { createEnvironment } from '../../activities/environment.ts'
-import { backUpContinuously, type WholeTimes } from '../../activities/etcd/changes/continuous.ts'
 import { pieceNamed } from '../../activities/etcd/changes/piece.ts'
-import { allKeys } from '../../activities/etcd/client/keyspace.ts'
-import { withScratchEtcd } from '../../activities/etcd/restore/scratch.ts'
-import { clusterNamed } from '../../activities/common/look-up.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { inCampaign, sampled, seed } from '../support/breadth.ts'
+import { restored, startFollower } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { setBackup } from '../support/object-store.ts'
@@ -22,33 +16,12 @@ import { until } from '../support/until.ts'
 describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
   let at: LabActions
   let client: Etcd3
-  let whole: WholeTimes = {}
   const told: string[] = []
-  let stop: (() => Promise<void>) | undefined
-  let runs = 0
+  let follower: ReturnType<typeof startFollower>
   const chains = () => join(at.root, 'vault/demo.changes')
 
-  function follow(): void {
-    const environment = createEnvironment({ loadInventory: async () => at.inventory(), record: unrecorded })
-    const end = new AbortController()
-    const ended = backUpContinuously('demo', {
-      environment,
-      signal: end.signal,
-      onProgress: (times) => (whole = times),
-      tell: (text) => told.push(text),
-      takeSnapshot: () => at.act('etcd.backup').then(() => true),
-    })
-    stop = async () => {
-      end.abort()
-      await ended
-      await environment.close()
-    }
-  }
-
-  const untilWhole = async (): Promise<void> => {
-    const nowMs = Date.now()
-    await until('the backup to be whole', () => (whole['h2'] ?? 0) > nowMs)
-  }
+  const follow = () => void (follower = startFollower(at, told))
+  const untilWhole = () => follower.untilWhole()
   const revisionNow = async (): Promise<number> =>
     Number((await client.kv.range({ key: Buffer.from('x') })).header.revision)
 
@@ -62,7 +35,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     await untilWhole()
   })
   afterAll(async () => {
-    await stop?.()
+    await follower?.stop()
     client?.close()
     await at?.close()
   })
@@ -106,38 +79,6 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     }
   }
 
-  /** Makes the snapshot of a state, and returns its keys as `allKeysOf` does. */
-  async function restored(target: Record<string, string | number>) {
-    const as = { run: `restore-${++runs}` }
-    const point = await at.act('backup.point', target)
-    const { paths } = await at.act(
-      'snapshot.distribute',
-      { host: point['host'], path: point['path'], to: ['h2'] },
-      as,
-    )
-    const { path } = await at.act('changes.apply', { host: 'h2', path: paths.h2, point }, as)
-    const { revision } = await at.act('snapshot.verify', { host: 'h2', path })
-    const { signal } = new AbortController()
-    const reading = await createReadingContext(
-      at.environment,
-      { run: { id: '', key: as.run, runbook: '', hash: '' } },
-      signal,
-    )
-    const context = { ...reading, host: (name: string) => at.environment.hosts(at.inventory()).host(name) }
-    const keys: Record<string, string> = {}
-    await withScratchEtcd(
-      context,
-      { cluster: clusterNamed(at.inventory(), 'demo'), host: 'h2', path },
-      async (scratch) => {
-        const keyspace = scratch.endpoint.keyspace(signal)
-        for await (const one of keyspace.list(allKeys, revision))
-          keys[one.key.toString('hex')] =
-            `${(await keyspace.get(one.key, revision))?.value.toString('hex')} ${one.lease}`
-      },
-    )
-    return { point, keys }
-  }
-
   test('random puts, deletes, transactions and leases come back as etcd had them at a random revision', async () => {
     const writes = fc.array(step, { minLength: 20, maxLength: 150, size: 'max' })
     await fc.assert(
@@ -146,7 +87,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
         await write(steps)
         const revision = before + 1 + (pick % ((await revisionNow()) - before))
         await untilWhole()
-        expect((await restored({ revision })).keys).toEqual(await allKeysOf(client, revision))
+        expect((await restored(at, { revision })).keys).toEqual(await allKeysOf(client, revision))
       }),
       { seed, numRuns: inCampaign ? 8 : 2, endOnFailure: true },
     )
@@ -162,6 +103,18 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     const [had] = (await client.kv.range({ key: Buffer.from('time'), revision })).kvs
     expect([had?.value.toString(), revision < Number(header.revision)]).toEqual(['before', true])
     expect(Date.parse(time) - Date.parse(wholeUntil)).toBeGreaterThanOrEqual(0)
+  })
+
+  test('the last deletion is found beyond the revisions that a watch reads', async () => {
+    await client.put('deleted/long-ago').value('x')
+    for (const stretch of ['lives', 'is gone']) {
+      await Promise.all(Array.from({ length: 1200 }, async () => client.put('noise').value(stretch)))
+      if (stretch === 'lives') await client.delete().key('deleted/long-ago')
+    }
+    const { point } = await at.act('keys.locate', { prefix: 'deleted/' })
+    const countAt = async (revision: number) =>
+      (await client.kv.range({ key: Buffer.from('deleted/long-ago'), revision })).count
+    expect([await countAt(point.revision), await countAt(point.revision + 1)]).toEqual(['1', '0'])
   })
 
   test('a missing or damaged piece is refused, and the latest state ends before it', async () => {
@@ -189,7 +142,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
   test('a hole is reported although another place is whole', async () => {
     const [vault, copy] = [join(at.root, 'vault'), join(at.root, 'copy')]
     const { snapshotRevision, changesPath } = await at.act('backup.point')
-    await stop?.()
+    await follower?.stop()
     cpSync(vault, copy, { recursive: true })
     const piece = readdirSync(changesPath)
       .map(pieceNamed)
@@ -206,12 +159,12 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
   })
 
   test('it goes on after a pause, and a compaction that it missed begins a new chain and is told', async () => {
-    await stop?.()
+    await follower?.stop()
     await client.put('paused').value('1')
     follow()
     await untilWhole()
     expect([readdirSync(chains()).length, told]).toEqual([1, []])
-    await stop?.()
+    await follower?.stop()
     for (const text of ['2', '3']) await client.put('paused').value(text)
     await client.kv.compact({ revision: await revisionNow() })
     follow()
@@ -240,7 +193,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
       )
     await put('lost')
     await untilWhole()
-    await stop?.()
+    await follower?.stop()
     await at.lab.stopHost('h1')
     rmSync(dataDir, { recursive: true })
     renameSync(`${dataDir}.earlier`, dataDir)

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
 import { startWriter } from '../../lab/writer.ts'
-import { readWholeTimes } from '../../worker/steps/continuous-backup.ts'
 import { approve } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
+import { untilStored } from '../support/changes.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { ageSettings, otherClient } from '../support/keys.ts'
 import { describeWithStore, type ObjectStore, setBackup, startObjectStore } from '../support/object-store.ts'
@@ -19,18 +19,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
   let client: Etcd3
   const run = (runbook: string, inputs: object = {}) =>
     startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
-  const untilWhole = async (): Promise<string> => {
-    const now = new Date()
-    const isWhole = async () =>
-      ((await readWholeTimes(world.connection.client, 'demo'))['@offsite'] ?? 0) > now.getTime()
-    await until('the backup to be whole', isWhole)
-    return new Date().toISOString()
-  }
-  const unlocked = () =>
-    until('the snapshot to end', async () => {
-      const lock = await world.connection.client.workflow.getHandle('quorate-lock/demo').describe()
-      return lock.status.name !== 'RUNNING'
-    })
+  const untilWhole = () => untilStored(world)
   const values = () => client.getAll().prefix('config/').strings()
   const secret = 'a value that nobody may see'
 
@@ -41,7 +30,6 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     const places = { offsite: await store.place('backups') }
     setBackup(world.lab.inventory, { places, continuous: true, ...(await ageSettings(world.directory)) })
     await untilWhole()
-    await unlocked()
   }, 180_000)
   afterAll(async () => {
     client?.close()

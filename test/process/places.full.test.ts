@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { zipSync } from 'fflate'
-import type { StoreKind } from '../../lab/programs/store-programs.ts'
+import type { StoreKind } from '../../lab/programs/conda-programs.ts'
 import { campaignTest, sampled } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
 import { ageSettings } from '../support/keys.ts'
@@ -74,7 +74,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
     })
 
     test("other tools' snapshots are taken by their content", async () => {
-      const [file = ''] = readdirSync(vault.directory)
+      const file = readdirSync(vault.directory).find((name) => name.endsWith('.db')) ?? ''
       const snapshot = readFileSync(join(vault.directory, file))
       const k3s = Buffer.from(zipSync({ 'on-demand-h1-1': snapshot }, { level: 1 }))
       await store.client.send(

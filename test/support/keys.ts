@@ -4,7 +4,8 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Etcd3 } from 'etcd3'
 
 /** A client that shares no code with Quorate's own. */
-export const otherClient = (endpoint: string): Etcd3 => new Etcd3({ hosts: `http://${endpoint}` })
+export const otherClient = (endpoint: string, grpcOptions = {}): Etcd3 =>
+  new Etcd3({ hosts: `http://${endpoint}`, grpcOptions })
 
 /** Returns all keys with value and lease, as text. */
 export async function allKeysOf(client: Etcd3, revision = 0): Promise<Record<string, string>> {

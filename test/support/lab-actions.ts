@@ -66,13 +66,7 @@ export async function startLabActions(options: {
   /** Changes the text of the inventory each time it is read. */
   readonly inventory?: (text: string) => string
 }): Promise<LabActions> {
-  const {
-    minor = '3.6',
-    members = 3,
-    spares = 1,
-    environment: variables = {},
-    inventory: change = (text) => text,
-  } = options
+  const { minor = '3.6', members = 3, spares = 1, environment: variables = {}, inventory: change } = options
   const root = mkdtempSync(join(tmpdir(), 'quorate-actions-'))
   const { etcd, etcdctl, etcdutl } = await createBinaryFinder().etcd(minor)
   const programs = { etcd, etcdctl, etcdutl }
@@ -84,6 +78,10 @@ export async function startLabActions(options: {
     spares,
     environment: variables,
   })
+  return actionsOn(lab, root, change)
+}
+
+export function actionsOn(lab: Lab, root: string, change = (text: string) => text): LabActions {
   const inventory = (): Inventory => {
     const file = lab.inventory
     const text = change(readFileSync(file, 'utf8'))

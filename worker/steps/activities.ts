@@ -68,7 +68,7 @@ import { recordEvidence } from '../record/put-on-record.ts'
 
 export interface ActivityOptions extends BeginOptions {
   readonly catalogue: ReadonlyMap<string, Action>
-  /** Runs the continuous backup of a cluster. */
+  /** Takes over the continuous backup of a cluster. */
   readonly storeChanges: (cluster: string) => Promise<void>
   readonly marks: Pick<Marks, 'serve' | 'whyNotAlone'>
   /** Reads the figures of a recovery from the record. */
@@ -162,10 +162,7 @@ function ownActivities(options: ActivityOptions): OwnActivities {
     'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),
     'quorate.marks': (request) =>
       withRedaction(() => withHeartbeat((signal) => options.marks.serve(request, signal))),
-    'quorate.changes': (cluster) =>
-      withRedaction(() =>
-        options.storeChanges(cluster).catch((error: unknown) => Promise.reject(afterShutdown(error))),
-      ),
+    'quorate.changes': (cluster) => options.storeChanges(cluster),
     'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
     'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
     'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),

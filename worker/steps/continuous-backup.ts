@@ -1,20 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Context } from '@temporalio/activity'
 import { type Client, WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { z } from 'zod'
-import { backUpContinuously, type WholeTimes } from '../../activities/etcd/changes/continuous.ts'
-import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
+import type { WholeTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
-import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
 import type { Gate } from '../admission/gate.ts'
 import { ticketOf } from '../admission/identify.ts'
 import { ownLocks } from '../locks/holder.ts'
 
-/** Joins the continuous backup with Temporal. */
+/** The workflows of the continuous backups. */
 
 export const continuousClusters = (clusters: readonly Cluster[]): readonly string[] =>
   clusters.filter(({ backup }) => backup?.continuous).map(({ name }) => name)
@@ -23,6 +20,8 @@ export interface ContinuousStarting {
   readonly client: Client
   readonly taskQueue: string
   readonly heartbeatTimeoutMs: number
+  /** True if this worker runs it, so that its workflow exists. */
+  readonly isRunning: (cluster: string) => boolean
   readonly inventory: () => Promise<Inventory>
   readonly say: (line: string) => void
 }
@@ -42,68 +41,41 @@ export function keepContinuousBackups(options: ContinuousStarting): { close(): P
 }
 
 async function keepStarting(options: ContinuousStarting, signal: AbortSignal): Promise<void> {
-  const { client, taskQueue, heartbeatTimeoutMs, inventory, say } = options
+  const { client, taskQueue, heartbeatTimeoutMs, isRunning, inventory, say } = options
   let [started, startedMs, failures] = ['', 0, 0]
   do {
     try {
       const wanted = continuousClusters(Object.values((await inventory()).clusters))
       const isDue = wanted.join() !== started || Date.now() - startedMs > startEveryMs
-      for (const cluster of isDue ? wanted : [])
+      for (const cluster of isDue ? wanted.filter((name) => !isRunning(name)) : [])
         await client.withAbortSignal(AbortSignal.any([signal]), () =>
           client.workflow.start('quorateContinuousBackup', {
             workflowId: continuousBackupId(cluster),
             workflowIdConflictPolicy: 'USE_EXISTING',
             taskQueue,
-            args: [cluster, heartbeatTimeoutMs],
+            // etcd's history keeps the changes until another worker takes over.
+            args: [cluster, 3 * heartbeatTimeoutMs],
           }),
         )
       if (isDue) [started, startedMs] = [wanted.join(), Date.now()]
       failures = 0
     } catch (error) {
-      if (++failures === 3 && started !== '') say(`Continuous backups cannot be started: ${messageOf(error)}`)
+      if (++failures === 3) say(`Continuous backups cannot be started: ${messageOf(error)}`)
     }
   } while (await sleep(5000, true, { signal }).catch(() => false))
 }
 
-export interface ChangesOptions {
-  readonly client: Client
-  readonly gate: Gate
-  readonly environment: EtcdEnvironment
-  readonly notify: (request: NotifyRequest) => Promise<unknown>
-  readonly say: (line: string) => void
-}
-
-/** The activity `quorate.changes`. */
-export async function storeChanges(cluster: string, options: ChangesOptions): Promise<void> {
-  const { environment, notify, say } = options
-  const context = Context.current()
-  const { cancellationSignal: signal, info } = context
-  const run = { id: continuousBackupId(cluster), key: '', runbook: 'continuous backup', hash: '', cluster }
-  await backUpContinuously(cluster, {
-    environment,
-    signal,
-    onProgress: (whole) => context.heartbeat(whole),
-    tell(text, isBad) {
-      say(text)
-      const name = `${run.id}/${Date.now()}`
-      notify({ run, step: '', text, name, ...(isBad && { event: 'failed' }) }).catch(() => undefined)
-    },
-    takeSnapshot: (reason) => startSnapshot(options, info.taskQueue, cluster, reason),
-  })
-  signal.throwIfAborted()
-}
-
-async function startSnapshot(
-  { client, gate }: ChangesOptions,
-  taskQueue: string,
+/** Starts a run of etcd-backup. Returns false if another run is at work on the cluster. */
+export async function startSnapshot(
+  { client, gate, taskQueue }: Pick<ContinuousStarting, 'client' | 'taskQueue'> & { readonly gate: Gate },
   cluster: string,
   reason: string,
 ): Promise<boolean> {
   if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
   const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
   try {
-    // The ID is the same for a minute, so two workers start one run.
-    const workflowId = `etcd-backup-${cluster}-${Math.floor(Date.now() / 60_000).toString(36)}`
+    // The ID is the same for a minute, so two workers start one run. It ends like that of a scheduled run.
+    const workflowId = `etcd-backup-${cluster}-${new Date().toISOString().slice(0, 16)}:00Z`
     await gate.issueTicket(ticketOf(workflowId, 'etcd-backup', { cluster }))
     await client.workflow.start('etcd-backup', {
       workflowId,

@@ -72,7 +72,7 @@ export const backup = defineAction({
       .array(z.string())
       .describe('Members whose data differs from most members and from this backup: replace them'),
     encrypted: z.boolean().describe('The file is encrypted to the recipients of the inventory'),
-    takenAt: z.string().describe('Time of the snapshot in UTC'),
+    takenAt: z.string().describe('It has every write that was acknowledged before this time, in UTC'),
     copies: z.array(z.string()).describe('All its copies, HOST:PATH'),
     missed: z.array(z.string()).describe('Why a place has no copy, one sentence each'),
   }),
@@ -90,7 +90,7 @@ export const backup = defineAction({
     const differing = [...wrongMembers(held, seen.quorum)]
     const bytesPerSecond = await findBandwidth(context, cluster)
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
-    const { member, taker, places, taken, begunAt } = await takeFromBest(context, taking)
+    const { member, taker, places, taken } = await takeFromBest(context, taking)
     const facts: Storing['facts'] = {
       quorate: 'backup/1',
       cluster: name,
@@ -99,8 +99,8 @@ export const backup = defineAction({
       memberId: member.id,
       version: member.version,
       ...manifestFacts(taken),
-      takenAt: new Date().toISOString(),
-      begunAt,
+      takenAt: taken.takenAt,
+      endedAt: new Date().toISOString(),
       run: context.run.id,
       recipients: [...(cluster.backup?.recipients ?? [])],
     }
@@ -110,6 +110,7 @@ export const backup = defineAction({
       taken,
       encrypt,
       facts,
+      memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
     })
     if (!copies.some(({ host, path }) => host === taker && path === taken.path))
       await forget(context, taker, taken.path)

@@ -36,6 +36,7 @@ export function bucketsOf(inventory: Inventory, observe: BucketObserver): System
       async *list(directory, after) {
         yield* (await open()).list(directory, after)
       },
+      whyIncomplete: async () => (await open()).whyIncomplete(),
       put: async (path, content) => (await change('write', path)).put(path, content),
       upload: async (path, content, leftovers) =>
         (await change('write', path)).upload(path, content, leftovers),

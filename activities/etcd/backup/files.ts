@@ -26,7 +26,9 @@ export interface StoredFiles extends ReadableFiles {
   list(directory: string, after?: string): AsyncIterable<string>
   /** Writes a small file at once, and makes its directory. */
   put(path: string, content: Buffer): Promise<void>
-  /** Removes files in the given order. Stops at one that is locked, and returns false then. */
+  /** Tells why the lists so far may lack files. */
+  whyIncomplete?(): Promise<string | undefined>
+  /** Removes files. Returns false if one is locked; then others may stay too. */
   remove(directory: string, names: readonly string[]): Promise<boolean>
 }
 

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { readRepository } from './repository.ts'
 import { describeBackups, backupView } from './view.ts'
 
 export const backupList = defineAction({
@@ -15,7 +16,9 @@ export const backupList = defineAction({
   }),
   output: z.strictObject({
     backups: z.array(backupView).describe('Backups, newest first'),
-    newest: backupView.describe('The newest sound backup; its path is "" if there is none'),
+    newest: backupView.describe(
+      'The newest sound backup, of another lineage only if there is no other; its path is "" if there is none',
+    ),
     unknown: z.array(z.string()).describe('Directories that could not be read, with the reason'),
     continuous: z.boolean().describe('The cluster has a continuous backup'),
   }),
@@ -24,7 +27,11 @@ export const backupList = defineAction({
   complete: (given) => ({ continuous: false, ...given }),
   run: async ({ cluster: name, verify }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const { backups, newest, unknown } = await describeBackups(context, cluster, verify)
+    const { backups, newest, unknown } = await describeBackups(
+      context,
+      await readRepository(context, cluster),
+      verify,
+    )
     return { backups, newest, unknown, continuous: cluster.backup?.continuous !== undefined }
   },
 })

@@ -23,6 +23,7 @@ const backup = (file: string, over: Partial<BackupManifest> = {}): Backup => ({
     sizeBytes: 1,
     sha256: file,
     takenAt: '2026-01-01T00:00:00.000Z',
+    endedAt: '2026-01-01T00:00:00.000Z',
     run: 'r',
     sequence: 1,
     file,
@@ -82,7 +83,7 @@ test.each<[string, readonly string[], { keepCount: number; keepMs?: number }, re
 })
 
 test('the snapshots that the kept changes begin with stay', () => {
-  const continuous = { keepMs: 2.5 * day, snapshotEveryMs: day }
+  const continuous = { keepMs: 2.5 * day, snapshotEveryMs: day, storeEveryMs: 1000 }
   expect(files(whatGoes(all, all.slice(0, 1), { keepCount: 1, continuous }, now))).toEqual(['2', '1'])
 })
 

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 /** Describes a backup in `FILE.json` beside it. It is written last: a file without a manifest is not a backup. */
-export const manifest = z.object({
+const stored = z.object({
   quorate: z.literal('backup/1'),
   cluster: z.string(),
   clusterId: z.string(),
@@ -23,9 +23,11 @@ export const manifest = z.object({
   sizeBytes: z.int(),
   /** SHA-256 of the snapshot before encryption. */
   sha256: z.string(),
-  /** Time in UTC by the worker's clock. */
+  /** The snapshot has every write that was acknowledged before this time, in UTC by the worker's clock. */
   takenAt: z.string(),
-  /** Time before the snapshot began, by the same clock. */
+  /** It has no write from after this time. */
+  endedAt: z.string().optional(),
+  /** Version 0.2.0 has the time of `takenAt` here, and that of `endedAt` there. */
   begunAt: z.string().optional(),
   run: z.string(),
   /** One more than the highest `sequence` in the store. Orders backups whose revisions cannot be compared. */
@@ -39,6 +41,12 @@ export const manifest = z.object({
   /** The age recipients that the file is encrypted to; empty if it is not encrypted. */
   recipients: z.array(z.string()),
 })
+
+export const manifest = stored.transform(({ begunAt, takenAt, endedAt = takenAt, ...others }) => ({
+  ...others,
+  takenAt: begunAt ?? takenAt,
+  endedAt,
+}))
 
 export type BackupManifest = z.output<typeof manifest>
 

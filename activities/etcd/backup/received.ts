@@ -9,6 +9,13 @@ export const receivedSnapshot = z.strictObject({
     .regex(/^$|\.received$/)
     .describe('Its path there'),
   begunAt: z.string().describe('When the member was asked for it, in UTC'),
+  revision: z.int().default(0).describe('The revision of the cluster at that time'),
 })
 
-export const noneReceived: z.output<typeof receivedSnapshot> = { from: '', host: '', path: '', begunAt: '' }
+export const noneReceived: z.output<typeof receivedSnapshot> = {
+  from: '',
+  host: '',
+  path: '',
+  begunAt: '',
+  revision: 0,
+}

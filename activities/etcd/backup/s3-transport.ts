@@ -85,6 +85,6 @@ function urlOf({ protocol, hostname, port, path, query = {} }: SignedRequest): U
  * Source: Amazon S3 API reference, PutObject, `Content-MD5`.
  */
 export function addDigest(request: { headers: Record<string, string>; readonly body?: unknown }): void {
-  if (request.body instanceof Uint8Array)
+  if (request.body instanceof Uint8Array || typeof request.body === 'string')
     request.headers['content-md5'] = createHash('md5').update(request.body).digest('base64')
 }

@@ -21,6 +21,8 @@ import { hex32, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-scr
 /** A verified snapshot on the host that took it. */
 export interface TakenSnapshot extends SnapshotFacts {
   readonly path: string
+  /** It has every write that was acknowledged before this time. */
+  readonly takenAt: string
   /** Number of keys at its revision; -1 if the revision was compacted before they were counted. */
   readonly keys: number
   /** Hash of the keys at its revision, eight hex digits; "" if the revision was compacted before. */
@@ -43,7 +45,7 @@ export interface SnapshotRequest {
   readonly dbSizeBytes: number
   readonly bytesPerSecond: number
   /** A snapshot of the member that the host has already. */
-  readonly received?: string
+  readonly received?: { readonly path: string; readonly begunAt: string }
 }
 
 /**
@@ -55,15 +57,18 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const host = context.host(taking.host)
   const layout = layoutOn(cluster, from)
   const isOwn = taking.host === from
-  const received = taking.received ?? `${directory}/${plainName(prefix)}-${plainName(tag)}.received`
+  const received = taking.received?.path ?? `${directory}/${plainName(prefix)}-${plainName(tag)}.received`
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const { binDir } = layoutOn(cluster, taking.host)
   const words = [binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need, received]
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
+  let begunAt = new Date().toISOString()
+  // After this read, the member has applied every write that was acknowledged before.
+  await context.cluster(cluster.name).endpoint(from).readThroughQuorum({ signal: context.signal })
   const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
     host.job(
       jobKey(context, [...(isOwn ? [] : [tag]), ...part].join('.') || undefined),
-      { argv: ['sh', '-c', script, 'backup', ...words, ...more, ...flags], stdin: `${login}\n` },
+      { argv: ['sh', '-c', script, 'backup', ...words, ...more, ...flags], stdin: `${login}\n${begunAt}\n` },
       { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
     )
   const saveThroughWorker = async () => {
@@ -71,8 +76,10 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
     return save(['received'])
   }
   const saveAnyWay = async () => {
-    if (taking.received !== undefined && (await measureSize(host, received)) !== undefined)
+    if (taking.received !== undefined && (await measureSize(host, received)) !== undefined) {
+      ;({ begunAt } = taking.received)
       return save(['kept'])
+    }
     const access = isOwn
       ? await attempt(() => prepareEtcdctl(host, cluster, layout)).then((read) =>
           'why' in read ? undefined : read.value,
@@ -87,7 +94,14 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const { stdout } = await saveAnyWay()
   const lines = stdout.split('\n').filter(Boolean)
   const facts = snapshotFacts(lines, host.name)
-  return { ...facts, path: lineOf(lines, 'file'), ...(await readKeysAt(context, taking, facts.revision)) }
+  // A retry gets the job of the first try, with its time. The job of an earlier version has none.
+  const takenAt = /^begun (.+)$/m.exec(stdout)?.[1] ?? begunAt
+  return {
+    ...facts,
+    takenAt,
+    path: lineOf(lines, 'file'),
+    ...(await readKeysAt(context, taking, facts.revision)),
+  }
 }
 
 /** Reads the number and the hash of the keys at a revision from the member. A drill compares its restore with them. */

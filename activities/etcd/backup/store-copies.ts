@@ -1,6 +1,6 @@
 import { basename } from 'node:path/posix'
 import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
-import { ActionError, isHostFailure, InputError } from '../../common/failure.ts'
+import { ActionError, attempt, isHostFailure, InputError } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
@@ -9,7 +9,9 @@ import { hostFiles, pathIn } from './files.ts'
 import type { BackupManifest } from './manifest.ts'
 import { sendFile, type Sending, type SentFile, uploadFile } from './send-file.ts'
 import type { TakenSnapshot } from './snapshot.ts'
-import { type Backup, type BackupPlace, findBackups } from './store.ts'
+import { copyTimelines } from './repository.ts'
+import { type Backup, type BackupPlace, findBackups, ownDirectory } from './store.ts'
+import { Lineage, type Timeline } from './timeline.ts'
 
 export interface Storing {
   /** The host that has the snapshot. */
@@ -18,6 +20,8 @@ export interface Storing {
   readonly encrypt: Transform | undefined
   /** For each place. */
   readonly bytesPerSecond: number
+  /** These keep the timelines too, so that they can tell later whose hosts they are. */
+  readonly memberHosts: readonly string[]
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
 }
 
@@ -35,8 +39,20 @@ export async function storeCopies(
 ): Promise<StoredCopies> {
   const { taken, encrypt, facts } = storing
   const file = `${basename(taken.path)}${encrypt ? '.age' : ''}`
-  const looks = await Promise.all(places.map((place) => findBackups(context, facts.cluster, [place])))
+  const own = storing.memberHosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
+  const looks = await Promise.all(
+    [...places, ...own].map((place) => findBackups(context, facts.cluster, [place])),
+  )
   const known = looks.flatMap(({ backups }) => backups)
+  const found = { timelines: looks.flatMap(({ timelines }) => timelines) }
+  const timelines = timelinesOf(
+    found.timelines.map(({ timeline }) => timeline),
+    facts,
+  )
+  const silentHosts = new Set(looks.flatMap(({ silent }) => silent))
+  const hosts = own.filter(({ host }) => !silentHosts.has(host))
+  // A host without the records loses nothing: the places have them.
+  await Promise.all(hosts.map((place) => attempt(() => copyTimelines(context, place, timelines, found))))
   const isThis = ({ manifest, present }: Backup) =>
     present && manifest.file === file && manifest.sha256 === taken.sha256
   const sequence = 1 + Math.max(0, ...known.map(({ manifest }) => manifest.sequence))
@@ -46,6 +62,8 @@ export async function storeCopies(
       const { backups = [], silent = [], unknown = [] } = looks[at] ?? {}
       // It would only cost another timeout.
       if (silent.length > 0 && places.length > 1) throw new ActionError(unknown.join(' '))
+      // They come first, so that a place alone can tell whose each of its backups is.
+      await copyTimelines(context, place, timelines, found)
       const earlier = backups.find(isThis)
       if (earlier) return earlier
       const path = pathIn(place.directory, file)
@@ -63,6 +81,21 @@ export async function storeCopies(
   })
   if (first === undefined) throw new ActionError(`No place has taken the backup. ${missed.join(' ')}`)
   return { copies: [first, ...others], missed }
+}
+
+/** Returns the records of a cluster's lineage. It begins here if no restore is recorded. */
+function timelinesOf(records: readonly Timeline[], { cluster, clusterId, takenAt, run }: Storing['facts']) {
+  const lineage = new Lineage(records, clusterId)
+  const own = lineage.eras.flatMap(({ id }) => lineage.record(id) ?? [])
+  const first = {
+    id: clusterId,
+    origin: 'first',
+    beganMs: Date.parse(takenAt),
+    replaces: '',
+    parent: '',
+    revision: 0,
+  } as const
+  return own.length > 0 ? own : [{ quorate: 'timeline/1' as const, cluster, clusterId, ...first, run }]
 }
 
 async function storeFile(

@@ -17,6 +17,7 @@ import {
 import { digestOfFile } from './send-file.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
+import { type Timeline, timelineFile, timelineRecord } from './timeline.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 
 /** A directory that may hold backups of a cluster. */
@@ -38,6 +39,7 @@ export interface Backup {
 export interface Backups {
   /** Sorted newest first. */
   readonly backups: readonly Backup[]
+  readonly timelines: readonly (BackupPlace & { readonly timeline: Timeline })[]
   /** One sentence for each directory or manifest that could not be read. */
   readonly unknown: readonly string[]
   /** The hosts and buckets with a directory that could not be read. */
@@ -90,6 +92,9 @@ export async function findBackups(
   return {
     // Among the copies of one backup, that on a host is the cheapest to read.
     backups: newestFirst(found.toSorted((a, b) => Number(isNoHost(a.host)) - Number(isNoHost(b.host)))),
+    timelines: looks
+      .flatMap(({ timelines }) => timelines)
+      .filter(({ timeline }) => timeline.cluster === cluster),
     unknown: looks.flatMap(({ unknown }) => unknown),
     silent: looks.flatMap(({ silent }) => silent),
   }
@@ -121,39 +126,40 @@ async function backupsIn(
   { host, directory }: BackupPlace,
 ): Promise<Backups> {
   try {
-    const found = isNoHost(host)
-      ? await listInBucket(filesAt(context, cluster, host), directory)
+    const files = filesAt(context, cluster, host)
+    const listed = isNoHost(host)
+      ? await listInBucket(files, directory)
       : await listOnHost(context.host(host), directory)
-    const isValid = ({ name, manifest: read }: Listed) => `${read?.file}.json` === name
-    return {
-      backups: found.filter(isValid).flatMap(({ manifest: read, bytes }) =>
-        read
-          ? [
-              {
-                host,
-                path: pathIn(directory, read.file),
-                manifest: read,
-                present: bytes === read.storedBytes,
-              },
-            ]
-          : [],
-      ),
-      unknown: found
-        .filter((one) => !isValid(one))
-        .map(({ name }) => `${pathIn(directory, name)} on ${host} is not a valid manifest of a backup.`),
-      silent: [],
+    const [backups, timelines, unknown]: [Backup[], Backups['timelines'][number][], string[]] = [[], [], []]
+    for (const { name, content, bytes } of listed) {
+      const [read, timeline] = [manifest.safeParse(content).data, timelineRecord.safeParse(content).data]
+      if (timeline && timelineFile(timeline) === name) timelines.push({ host, directory, timeline })
+      else if (read && `${read.file}.json` === name)
+        backups.push({
+          host,
+          path: pathIn(directory, read.file),
+          manifest: read,
+          present: bytes === read.storedBytes,
+        })
+      else unknown.push(`${pathIn(directory, name)} on ${host} is not a valid manifest of a backup.`)
     }
+    return { backups, timelines, unknown: unknown.concat((await files.whyIncomplete?.()) ?? []), silent: [] }
   } catch (error) {
     if (![ActionError, UnknownOutcomeError, InputError].some((kind) => error instanceof kind)) throw error
     const where = isNoHost(host) ? host : `${directory} on ${host}`
-    return { backups: [], unknown: [`The backups in ${where} are unknown: ${whyOf(error)}.`], silent: [host] }
+    return {
+      backups: [],
+      timelines: [],
+      unknown: [`The backups in ${where} are unknown: ${whyOf(error)}.`],
+      silent: [host],
+    }
   }
 }
 
-/** A manifest, and the size of the file beside it. */
+/** A timeline, or a manifest with the size of the file beside it. */
 interface Listed {
   readonly name: string
-  readonly manifest: BackupManifest | undefined
+  readonly content: unknown
   readonly bytes: number | undefined
 }
 
@@ -169,7 +175,7 @@ async function listOnHost(host: RemoteHost, directory: string): Promise<readonly
     .filter(Boolean)
     .map((line) => {
       const [name = '', size, json = ''] = line.split('\t')
-      return { name, manifest: manifest.safeParse(jsonIn(json)).data, bytes: Number(size) }
+      return { name, content: jsonIn(json), bytes: Number(size) }
     })
 }
 
@@ -184,29 +190,29 @@ async function listInBucket(files: StoredFiles, directory: string): Promise<read
       throw new ActionError(
         `its folder has more than ${mostInFolder} objects. Give the place a prefix of its own`,
       )
-    if (/\.db(\.age)?\.json$/.test(name)) names.push(name)
+    if (/\.db(\.age)?\.json$|\.timeline$/.test(name)) names.push(name)
   }
   const look = async (name: string): Promise<Listed> => {
     const path = pathIn(directory, name)
-    const [read, bytes] = await Promise.all([
-      readManifest(files, path),
-      files.size(path.replace(/\.json$/, '')),
-    ])
-    return { name, manifest: read, bytes }
+    const bytes = name.endsWith('.json') ? await files.size(path.replace(/\.json$/, '')) : undefined
+    return { name, content: await readJson(files, path), bytes }
   }
   return collect(inOrder(names, 8, look))
 }
 
 /** Returns undefined if the file is not a manifest. */
 export async function readManifest(files: ReadableFiles, path: string): Promise<BackupManifest | undefined> {
-  return manifest.safeParse(jsonIn((await readWhole(files, path, 2 ** 20)).toString())).data
+  return manifest.safeParse(await readJson(files, path)).data
 }
 
-/** Argument: directory. Prints one line for each manifest: its name, the size of the backup file (-1 if missing), its text. */
+const readJson = async (files: ReadableFiles, path: string): Promise<unknown> =>
+  jsonIn((await readWhole(files, path, 2 ** 20)).toString())
+
+/** Argument: directory. Prints one line for each manifest and timeline: its name, the size of the backup file (-1 if missing), its text. */
 const listScript = String.raw`
 [ -d "$1" ] || exit 0
 cd -- "$1" || exit 1
-for file in *.json; do
+for file in *.json *.timeline; do
   [ -f "$file" ] || continue
   size=-1
   [ ! -f "${'$'}{file%.json}" ] || size=$(wc -c <"${'$'}{file%.json}" | tr -d ' ')

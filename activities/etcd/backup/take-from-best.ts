@@ -41,7 +41,6 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
   const able = await sourcesOf(context, seen, { hosts: [...allowed, received.from], differing })
   const sources = able.filter(({ host }) => allowed.includes(host))
   const sender = able.find(({ host }) => host === received.from)
-  const begunAt = sender ? received.begunAt : new Date().toISOString()
   const takeOn = async (taker: string, member: MemberView) => {
     const own = { host: taker, directory: ownDirectory(context.host(taker)) }
     const named = isAstray ? [] : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [taker]))
@@ -54,16 +53,19 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
       bytesPerSecond,
       prefix: cluster.name,
       tag: tagOf(context, taker === member.host ? undefined : member.name),
-      ...(member === sender && taker === received.host && { received: received.path }),
+      ...(member === sender && taker === received.host && { received }),
     })
-    return { member, taker, places: named.length > 0 ? named : [own], taken, begunAt }
+    return { member, taker, places: named.length > 0 ? named : [own], taken }
   }
   const best = sender ?? sources[0]
   const spare = sender
     ? received.host
     : best && taking.onSpare && (await findSpareFor(context, cluster, best))
   const elsewhere = best && spare ? await attempt(() => takeOn(spare, best)) : undefined
-  if (elsewhere && 'value' in elsewhere) return elsewhere.value
+  // A copy that was retried may have kept the snapshot of its first try, which is older than its time says.
+  const leastRevision = sender ? received.revision : 0
+  if (elsewhere && 'value' in elsewhere && Math.max(1, elsewhere.value.taken.revision) >= leastRevision)
+    return elsewhere.value
   return fromFirstAble(sources, seen, async (source) => {
     const room = taking.beforeDefragment ? await canTakeOn(context, asked, source.host) : yes
     return room.is === 'yes' ? takeOn(source.host, source) : room.why

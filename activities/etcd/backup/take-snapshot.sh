@@ -11,11 +11,9 @@
 #   rate            the most bytes a second, or 0
 #   address, port   those of the URL
 #   the rest        flags of etcdctl
-# Stdin: a line with the login, which may be empty.
-# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, and `file PATH`.
+# Stdin: a line with the login, which may be empty, and a line with the worker's time.
+# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, `file PATH` and `begun TIME`.
 # Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is damaged.
-#
-# The script saves nothing if it finds the file of an earlier try.
 
 . ../../host/files/free-function.sh
 . ../host/exit-functions.sh
@@ -28,30 +26,29 @@ shift 8
 address=$1 port=$2
 shift 2
 read_login
+read -r begun
 
 umask 077
 [ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
 { mkdir -p "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir cannot be written to"
 
-file=
-for there in "$dir/$prefix"-r*-"$tag".db; do [ ! -f "$there" ] || file=$there; done
+# The time of a snapshot that an interrupted job has left is unknown.
+for there in "$dir/$prefix"-r*-"$tag".db; do [ -f "$there.json" ] || rm -f "$there"; done
 part=$dir/$prefix-$tag.unverified
 rm -f "$part" "$part.part"
 if [ -f "$received" ]; then
   trap 'rm -f "$part"' EXIT
   mv "$received" "$part" || exit 1
-elif [ -z "$file" ]; then
+else
   free=$(free_kib "$dir")
   [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
   save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" || fail 'etcdctl snapshot save failed'
 fi
 
-told=$(verify_snapshot "${file:-$part}") || exit 85
+told=$(verify_snapshot "$part") || exit 85
 revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
 [ -n "$revision" ] || fail 'the snapshot does not say its revision'
-if [ -z "$file" ]; then
-  file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
-  sync "$part" 2>/dev/null || sync
-  mv "$part" "$file" || exit 1
-fi
-printf '%s\nfile %s\n' "$told" "$file"
+file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
+sync "$part" 2>/dev/null || sync
+mv "$part" "$file" || exit 1
+printf '%s\nfile %s\nbegun %s\n' "$told" "$file" "$begun"

@@ -1,11 +1,23 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { BackupManifest } from './manifest.ts'
-import { type Backup, backupPlaces, type Backups, findBackups, whyNotSound } from './store.ts'
+import type { Repository } from './repository.ts'
+import { type Backup, whyNotSound } from './store.ts'
+import { type Lineage, ownerships } from './timeline.ts'
 
 const text = z.string()
+
+/** The defaults are for the results of earlier versions, which open runs still have. */
+export const lineageFields = {
+  timeline: text.default('').describe('ID of its timeline'),
+  ownership: z
+    .enum(ownerships)
+    .default('own')
+    .describe(
+      '"own": in the history of the present data; "abandoned": undone by a restore; "other": of another lineage; "unknown": no host tells which lineage is the cluster\'s',
+    ),
+}
 
 /** A backup in the output of actions. */
 export const backupView = z.strictObject({
@@ -18,6 +30,7 @@ export const backupView = z.strictObject({
     ),
   why: text.describe('Why the backup is broken; "" otherwise'),
   clusterId: text.describe('ID of the cluster that was backed up'),
+  ...lineageFields,
   from: text.describe('Member that the snapshot was taken from'),
   version: text.describe('Version of etcd on that member'),
   storageVersion: text.describe('Storage version of the data; "" before etcd 3.6'),
@@ -27,7 +40,9 @@ export const backupView = z.strictObject({
   kvHash: text.describe('Hash of the keys at that revision'),
   sizeBytes: z.int().describe('Size of the snapshot'),
   sha256: text.describe('SHA-256 of the snapshot before encryption'),
-  takenAt: text.describe("Time of the snapshot in UTC, by the worker's clock"),
+  takenAt: text.describe(
+    "It has every write that was acknowledged before this time, in UTC by the worker's clock",
+  ),
   encrypted: z.boolean().describe('The file is encrypted'),
 })
 
@@ -35,7 +50,7 @@ export type BackupView = z.output<typeof backupView>
 
 export interface DescribedBackups {
   /** Its backups are those of `backups`, in the same order. */
-  readonly found: Backups
+  readonly found: Repository
   readonly backups: BackupView[]
   readonly newest: BackupView
   readonly unknown: string[]
@@ -44,52 +59,58 @@ export interface DescribedBackups {
 }
 
 /**
- * Lists the backups of a cluster, newest first. Reads the newest ones in full until `verify` of them are sound. With
- * `clusterId`, only backups of that cluster ID are read and can be the `newest`.
+ * Lists the backups of a cluster, newest first. Reads the newest ones in full until `verify` of them are sound. Those in the
+ * history of the cluster's data come first for that, and for `newest`.
  */
 export async function describeBackups(
   context: ActionContext,
-  cluster: Cluster,
+  found: Repository,
   verify: number,
-  clusterId?: string,
 ): Promise<DescribedBackups> {
-  const found = await findBackups(context, cluster.name, backupPlaces(cluster, context))
-  const { backups, unknown } = found
-  const isWanted = (id: string) => clusterId === undefined || id === clusterId
-  const views: BackupView[] = []
+  const { backups, unknown, lineage } = found
+  const views = new Map<Backup, BackupView>()
   const gone = new Map<string, string>()
-  let sound = 0
-  for (const [at, backup] of backups.entries()) {
-    context.progress({ text: `backup ${at + 1} of ${backups.length}` })
-    const read =
-      (isWanted(backup.manifest.clusterId) && sound < verify && !gone.has(backup.host)) || !backup.present
-    const seen = read ? await attempt(() => whyNotSound(context, backup)) : { value: '' }
-    if ('why' in seen) {
-      // Its host has gone since it listed the backups. Each of its others would cost another timeout.
-      gone.set(backup.host, `The backups on ${backup.host} are unknown: ${seen.why}`)
-      views.push(viewOf(backup, '', 'unread'))
-      continue
-    }
-    const why = seen.value
-    if (read && why === '') sound += 1
-    views.push(viewOf(backup, why, why === '' ? (read ? 'sound' : 'unread') : 'broken'))
+  const sound: BackupView[] = []
+  for (const backup of byPreference(found)) {
+    context.progress({ text: `backup ${views.size + 1} of ${backups.length}` })
+    const read = (sound.length < verify && !gone.has(backup.host)) || !backup.present
+    const seen = read ? await attempt(() => whyNotSound(context, backup)) : undefined
+    // Its host has gone since it listed the backups. Each of its others would cost another timeout.
+    if (seen && 'why' in seen) gone.set(backup.host, `The backups on ${backup.host} are unknown: ${seen.why}`)
+    const why = seen && 'value' in seen ? seen.value : undefined
+    const view = viewOf(backup, lineage, why)
+    views.set(backup, view)
+    if (why === '') sound.push(view)
   }
   return {
     found,
-    backups: views,
-    newest: views.find((view) => view.state === 'sound' && isWanted(view.clusterId)) ?? noBackup,
+    backups: backups.flatMap((backup) => views.get(backup) ?? []),
+    newest: sound[0] ?? noBackup,
     unknown: [...unknown, ...gone.values()],
     unreadHosts: [...new Set([...found.silent, ...gone.keys()])],
   }
 }
 
+/** Sorts by ownership, then the later timeline first. Within a timeline the order stays. Pure. */
+export function byPreference({
+  backups,
+  lineage,
+}: Pick<Repository, 'backups' | 'lineage'>): readonly Backup[] {
+  const rankOf = ({ manifest }: Backup) => ownerships.indexOf(lineage.ownershipOf(manifest))
+  const ageOf = ({ manifest }: Backup) => -(lineage.eraOf(manifest)?.fromMs ?? -1)
+  return backups.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(a) - ageOf(b))
+}
+
+/** `why` is the result of `whyNotSound`, and undefined if the backup was not read. */
 export function viewOf(
   { host, path, manifest }: Backup,
-  why: string,
-  state: BackupView['state'],
+  lineage: Lineage,
+  why: string | undefined,
 ): BackupView {
+  const state = why === undefined ? 'unread' : why === '' ? 'sound' : 'broken'
+  const whose = { timeline: lineage.timelineOf(manifest), ownership: lineage.ownershipOf(manifest) }
   const { version, storageVersion } = manifest
-  return { host, path, state, why, version, storageVersion, ...reportedFacts(manifest) }
+  return { host, path, state, why: why ?? '', version, storageVersion, ...whose, ...reportedFacts(manifest) }
 }
 
 /** Returns the fields of a manifest that every action about a backup reports. */
@@ -106,6 +127,8 @@ export const noBackup: BackupView = {
   state: 'broken',
   why: 'no backup matches its manifest',
   clusterId: '',
+  timeline: '',
+  ownership: 'own',
   from: '',
   version: '',
   storageVersion: '',

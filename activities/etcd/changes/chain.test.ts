@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals'
 import { collect } from '../../common/in-order.ts'
 import type { PlaceContext, StoredFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
+import { Lineage } from '../backup/timeline.ts'
 import { changesUpTo, listPieces, unbroken } from './chain.ts'
 import { encodePiece } from './piece.ts'
 import { pruneChains } from './prune-chains.ts'
@@ -125,10 +126,20 @@ test.each([
   ])
   const snapshots = revisions.map(
     (revision) =>
-      ({ clusterId: 'c1', revision, takenAt: new Date(revision).toISOString() }) as BackupManifest,
+      ({
+        clusterId: 'c1',
+        revision,
+        takenAt: new Date(revision).toISOString(),
+        endedAt: new Date(revision).toISOString(),
+      }) as BackupManifest,
   )
   const context = { bucket: () => files } as unknown as PlaceContext
-  await pruneChains(context, { name: 'demo' }, { host: '@s3', directory: '' }, { snapshots, sinceMs })
+  await pruneChains(
+    context,
+    { name: 'demo' },
+    { host: '@s3', directory: '' },
+    { snapshots, lineage: new Lineage([], 'c1'), sinceMs },
+  )
   expect([...stored.keys()].map((name) => Number.parseInt(name, 10))).toEqual(left)
 })
 

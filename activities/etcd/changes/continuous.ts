@@ -10,7 +10,7 @@ import { backupPlaces, findBackups } from '../backup/store.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
 import { chainPlaces, mayContinue } from './chain.ts'
 import { PlaceKeeper } from './place-keeper.ts'
-import { pruneChains } from './prune-chains.ts'
+import { Upkeep } from './upkeep.ts'
 
 /** How far each place is, by its host. A place is missing while no snapshot is known that its changes continue. */
 export type WholeTimes = Readonly<Record<string, number>>
@@ -20,14 +20,18 @@ export interface ContinuousPorts {
   readonly signal: AbortSignal
   /** Called every second. */
   onProgress(whole: WholeTimes): void
-  /** Tells people. `isBad` is false for the end of a trouble. */
-  tell(text: string, isBad: boolean): void
+  /** Called while a problem lasts, with a key that tells it from the cluster's others. */
+  raise(problem: string, text: string): void
+  /** Called while it does not exist. */
+  resolve(problem: string, text: string): void
+  /** False while another worker may have the cluster. Changes are stored then, and nothing else is done. */
+  isAlone(): boolean
   /** Starts a run of etcd-backup. Returns false if another run is at work on the cluster. */
   takeSnapshot(reason: string): Promise<boolean>
 }
 
 const lookEveryMs = 5000
-const pruneEveryMs = 3_600_000
+const upkeepEveryMs = 60_000
 /** People are told of a place that is so far behind. */
 const behindMs = 60_000
 
@@ -51,10 +55,9 @@ class Backup {
   readonly #ports: ContinuousPorts
   readonly #startMs = Date.now()
   #keepers = new Map<string, PlaceKeeper>()
-  readonly #behind = new Set<PlaceKeeper>()
+  readonly #upkeeps = new WeakMap<PlaceKeeper, Upkeep>()
   #snapshots: readonly BackupManifest[] = []
   #asked = { times: 0, nextMs: 0 }
-  #prunedMs = 0
 
   constructor(ports: ContinuousPorts) {
     this.#ports = ports
@@ -82,17 +85,37 @@ class Backup {
     this.#keepers = new Map(
       keyed.map(([key, place]) => [key, this.#keepers.get(key) ?? new PlaceKeeper(place)]),
     )
-    const onBreak = (why: string) =>
-      this.#ports.tell(
-        `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot follows.`,
-        true,
-      )
-    const world = { cluster, etcd: environment.etcd.cluster(cluster), context, signal, onBreak }
+    const etcd = environment.etcd.cluster(cluster)
+    const { storeEveryMs } = settings
     const works = [
-      ...[...this.#keepers.values()].map((keeper) => keeper.keep(world)),
-      repeat(signal, () => this.#keepSnapshots(context, cluster, settings)),
-      repeat(signal, () => this.#prune(context, cluster, settings)),
-      repeat(signal, async () => this.#tellOfLag(cluster.name)),
+      ...[...this.#keepers.values()].flatMap((keeper) => {
+        const where = `of ${cluster.name} in ${keeper.place.host}`
+        const onBreak = (why: string) =>
+          this.#ports.raise(
+            `gap/${keeper.place.host}`,
+            `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot follows.`,
+          )
+        const upkeep = this.#upkeeps.get(keeper) ?? new Upkeep()
+        this.#upkeeps.set(keeper, upkeep)
+        const chore = {
+          problem: `upkeep/${keeper.place.host}`,
+          what: `Merging and pruning the changes ${where}`,
+          everyMs: upkeepEveryMs,
+        }
+        return [
+          keeper.keep({ cluster, etcd, context, signal, storeEveryMs, onBreak }),
+          this.#repeat(signal, chore, async () => {
+            if (!keeper.end || keeper.trouble !== '') return false
+            await upkeep.run(context, cluster, keeper.place, keeper.end.chain, settings)
+            return true
+          }),
+        ]
+      }),
+      this.#repeat(
+        signal,
+        { problem: 'snapshot', what: `Starting a snapshot of ${cluster.name}`, everyMs: lookEveryMs },
+        () => this.#keepSnapshots(context, cluster, settings).then(() => true),
+      ),
     ]
     const settingsIn = ({ clusters, hosts }: Inventory) =>
       JSON.stringify([own(clusters, cluster.name), hosts])
@@ -101,6 +124,7 @@ class Backup {
         const next = await environment.inventory().catch(() => last)
         if (next !== last && settingsIn(next) !== settingsIn(inventory)) return next
         last = next
+        this.#tellOfLag(cluster.name)
       }
       return undefined
     } finally {
@@ -117,11 +141,16 @@ class Backup {
   }
 
   /** A cluster that does not answer gets no run, which would only take the lock from its recovery. */
-  async #keepSnapshots(context: PlaceContext, cluster: Cluster, { snapshotEveryMs }: ContinuousBackup) {
+  async #keepSnapshots(
+    context: PlaceContext,
+    cluster: Cluster,
+    { snapshotEveryMs, storeEveryMs }: ContinuousBackup,
+  ) {
     const isDue = (keeper: PlaceKeeper): boolean => {
       const takenMs = Date.parse(this.#baseOf(keeper)?.takenAt ?? '')
       return (
-        Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs && !(Date.now() - takenMs < snapshotEveryMs)
+        Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs + storeEveryMs &&
+        !(Date.now() - takenMs < snapshotEveryMs)
       )
     }
     const due = () => [...this.#keepers.values()].filter(isDue)
@@ -141,34 +170,44 @@ class Backup {
     this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
   }
 
-  async #prune(context: PlaceContext, cluster: Cluster, { keepMs }: ContinuousBackup): Promise<void> {
-    if (Date.now() - this.#prunedMs < Math.min(pruneEveryMs, keepMs / 4)) return
-    this.#prunedMs = Date.now()
-    await this.#readSnapshots(context, cluster)
-    const kept = { snapshots: this.#snapshots, sinceMs: Date.now() - keepMs }
-    // A place that takes no changes is told of already.
-    for (const { place } of [...this.#keepers.values()].filter(({ end, trouble }) => end && trouble === ''))
-      await pruneChains(context, cluster, place, kept).catch((error: unknown) => {
-        if (!context.signal.aborted)
-          this.#ports.tell(`Old changes of ${cluster.name} were not removed. ${messageOf(error)}`, true)
-      })
-  }
-
   #tellOfLag(name: string): void {
     for (const keeper of this.#keepers.values()) {
       const { place, end, trouble } = keeper
-      const isBehind = Date.now() - Math.max(end?.wholeMs ?? 0, this.#startMs) > behindMs
-      if (isBehind === this.#behind.has(keeper)) continue
       const what = `The continuous backup of ${name} to ${place.host}`
       const since = end ? `is whole only up to ${new Date(end.wholeMs).toISOString()}` : 'has not begun'
-      this.#behind[isBehind ? 'add' : 'delete'](keeper)
-      this.#ports.tell(isBehind ? `${what} ${since}. ${trouble}`.trim() : `${what} works again.`, isBehind)
+      const isBehind = Date.now() - (end?.wholeMs ?? 0) > behindMs
+      if (!isBehind) this.#ports.resolve(`behind/${place.host}`, `${what} works again.`)
+      else if (Date.now() - this.#startMs > behindMs)
+        this.#ports.raise(`behind/${place.host}`, `${what} ${since}. ${trouble}`.trim())
+      if (this.#baseOf(keeper))
+        this.#ports.resolve(`gap/${place.host}`, `${what} has a snapshot from after its gap.`)
     }
+  }
+
+  /** Does work that only one worker may do. `work` returns false if it had to wait. The second failure in a row is told. */
+  async #repeat(
+    signal: AbortSignal,
+    { problem, what, everyMs }: Chore,
+    work: () => Promise<boolean>,
+  ): Promise<void> {
+    for (let [pauseMs, failures] = [1500, 0]; await sleep(pauseMs, true, { signal }).catch(() => false);)
+      try {
+        pauseMs = everyMs
+        if (!this.#ports.isAlone() || !(await work())) pauseMs = lookEveryMs
+        else {
+          failures = 0
+          this.#ports.resolve(problem, `${what} works again.`)
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        if (++failures > 1) this.#ports.raise(problem, `${what} fails: ${messageOf(error)}`)
+        pauseMs = Math.min(everyMs * failures, 3_600_000)
+      }
   }
 }
 
-/** A failure is tried again at the next turn. */
-async function repeat(signal: AbortSignal, work: () => Promise<void>): Promise<void> {
-  for (let pauseMs = 1500; await sleep(pauseMs, true, { signal }).catch(() => false); pauseMs = lookEveryMs)
-    await work().catch(() => undefined)
+interface Chore {
+  readonly problem: string
+  readonly what: string
+  readonly everyMs: number
 }

@@ -6,7 +6,7 @@ import { collect } from '../../common/in-order.ts'
 import type { Transform } from '../backup/age.ts'
 import { sha256Of } from '../backup/files.ts'
 import { streamOf } from '../backup/unpack.ts'
-import type { WatchedRevision } from '../client/keyspace.ts'
+import type { WatchedRevision } from '../client/watch.ts'
 
 /** A piece is a file with the changes of some revisions. docs/backups.md describes the format. */
 
@@ -43,7 +43,11 @@ export interface ChangePiece {
   readonly mark: string
   readonly digest: string
   readonly isEncrypted: boolean
+  readonly isArchive: boolean
 }
+
+export const byBeginning = (a: ChangePiece, b: ChangePiece): number =>
+  a.first - b.first || Number(b.isArchive) - Number(a.isArchive) || a.last - b.last || a.wholeMs - b.wholeMs
 
 export const noMark = '0'
 
@@ -60,11 +64,33 @@ export const markOf = (events: ChangedRevision['events']): string =>
 export const paddedRevision = (revision: number): string => String(revision).padStart(16, '0')
 
 export function pieceNamed(name: string): ChangePiece | undefined {
-  const [, last, first, wholeMs, mark = '', digest = '', age] =
-    /^(\d{16})-(\d{1,16})-(\d{1,15})-([\da-f]{1,8})-([\da-f]{16})\.json\.gz(\.age)?$/.exec(name) ?? []
+  const [, last, first, wholeMs, mark = '', digest = '', type] =
+    /^(\d{16})-(\d{1,16})-(\d{1,15})-([\da-f]{1,8})-([\da-f]{16})\.(zip|json\.gz(?:\.age)?)$/.exec(name) ?? []
   if (last === undefined) return undefined
   const numbers = { first: Number(first), last: Number(last), wholeMs: Number(wholeMs) }
-  return { name, ...numbers, mark, digest, isEncrypted: age !== undefined }
+  return { name, ...numbers, mark, digest, isEncrypted: type === 'json.gz.age', isArchive: type === 'zip' }
+}
+
+/** Returns the name without its extension. */
+export const pieceName = (
+  { last, first, wholeMs, mark }: Pick<ChangePiece, 'last' | 'first' | 'wholeMs' | 'mark'>,
+  bytes: Buffer,
+): string => [paddedRevision(last), first, wholeMs, mark, sha256Of(bytes).slice(0, 16)].join('-')
+
+export interface TimeSpan {
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+/** If the time of a write is less exact, as while no worker ran, no time in that span can be restored. */
+export const mostUncertaintyMs = 3000
+
+/** An empty file marks such a span, so that a list shows it. */
+export const untimedName = ({ fromMs, untilMs }: TimeSpan): string => `untimed-${fromMs}-${untilMs}`
+
+export function untimedNamed(name: string): TimeSpan | undefined {
+  const [, from, until] = /^untimed-(\d{1,15})-(\d{1,15})$/.exec(name) ?? []
+  return from === undefined ? undefined : { fromMs: Number(from), untilMs: Number(until) }
 }
 
 const transformed = async (bytes: Buffer, transform: Transform | undefined): Promise<Buffer> =>
@@ -78,8 +104,10 @@ export async function encodePiece(
   const packed = await promisify(gzip)(JSON.stringify({ quorate: 'changes/1', ...changes }), { level: 1 })
   const bytes = await transformed(packed, encrypt)
   const first = changes.revisions[0]?.revision ?? last + 1
-  const parts = [paddedRevision(last), first, wholeMs, mark, sha256Of(bytes).slice(0, 16)]
-  return { name: `${parts.join('-')}.json.gz${encrypt ? '.age' : ''}`, bytes }
+  return {
+    name: `${pieceName({ last, first, wholeMs, mark }, bytes)}.json.gz${encrypt ? '.age' : ''}`,
+    bytes,
+  }
 }
 
 /** Node's longest string has 512 MiB. One revision may be that large only if it deletes millions of keys. */

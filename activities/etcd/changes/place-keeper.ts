@@ -6,9 +6,9 @@ import { encryption } from '../backup/age.ts'
 import { filesAt, type PlaceContext, type StoredFiles } from '../backup/files.ts'
 import { type BackupPlace, findBackups } from '../backup/store.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
-import { HistoryCompacted } from '../client/keyspace.ts'
+import { HistoryCompacted, RevisionTooLarge } from '../client/watch.ts'
 import { chainAt, listChains, listPieces, mayContinue, revisionOf } from './chain.ts'
-import { type ChainEnd, followMember, HistoryDiffers } from './follow.ts'
+import { type ChainEnd, followMember, HistoryDiffers, retryPauseMs, WatchStalled } from './follow.ts'
 import { noMark } from './piece.ts'
 
 export interface KeeperWorld {
@@ -17,8 +17,21 @@ export interface KeeperWorld {
   /** Its signal ends the writing of files, some time after `signal` has ended the watch. */
   readonly context: PlaceContext
   readonly signal: AbortSignal
+  readonly storeEveryMs: number
   /** Gets a sentence when changes are lost for the backup. */
   readonly onBreak: (why: string) => void
+}
+
+/** For each 1,000 revisions that a watcher is behind, etcd reads all later ones (`syncWatchers` in mvcc/watchable_store.go). */
+const mostBehind = 250_000
+
+const briefTroubleMs = 2000
+let nextTurnMs = 0
+
+/** Each try costs new connections, so those of lasting troubles share ten a second, and leave the worker to its runs. */
+function waitForTurnMs(): number {
+  nextTurnMs = Math.max(nextTurnMs, performance.now()) + 100
+  return nextTurnMs - performance.now()
 }
 
 /** Keeps the chain of one place going. Each place has a watch of its own, so none waits for another. */
@@ -29,6 +42,7 @@ export class PlaceKeeper {
   /** The last failure, until more is stored. */
   trouble = ''
   #broken: string | undefined
+  #stalledAt: number | undefined
 
   constructor(place: BackupPlace) {
     this.place = place
@@ -37,25 +51,41 @@ export class PlaceKeeper {
   /** Goes on after every failure, until the signal aborts. */
   async keep(world: KeeperWorld): Promise<void> {
     const { signal } = world
-    for (let failures = 0; !signal.aborted;) {
-      const beganMs = Date.now()
-      await this.#follow(world).catch((error: unknown) => {
-        if (error instanceof HistoryCompacted || error instanceof HistoryDiffers) this.#broken = error.message
-        else if (!signal.aborted) this.trouble = messageOf(error)
-      })
-      failures = Date.now() - beganMs > 5000 ? 0 : failures + 1
-      await sleep(Math.min(100 * failures, 1000), undefined, { signal }).catch(() => undefined)
+    for (let sinceMs = Date.now(); !signal.aborted;) {
+      const wholeMs = this.end?.wholeMs ?? 0
+      await this.#follow(world).catch((error: unknown) => this.#note(error))
+      if ((this.end?.wholeMs ?? 0) > Math.max(wholeMs, sinceMs + 5000)) sinceMs = Date.now()
+      const pauseMs = Math.max(
+        retryPauseMs(sinceMs),
+        Date.now() - sinceMs > briefTroubleMs ? waitForTurnMs() : 0,
+      )
+      await sleep(pauseMs, undefined, { signal }).catch(() => undefined)
     }
   }
 
+  #note(error: unknown): void {
+    const stallsAgain = error instanceof WatchStalled && this.#stalledAt === this.end?.last
+    if (error instanceof WatchStalled) this.#stalledAt = this.end?.last
+    if (
+      stallsAgain ||
+      [HistoryCompacted, HistoryDiffers, RevisionTooLarge].some((kind) => error instanceof kind)
+    )
+      this.#broken = messageOf(error)
+    else this.trouble = messageOf(error)
+  }
+
   async #follow(world: KeeperWorld): Promise<never> {
-    const { cluster, context, signal } = world
+    const { cluster, context, signal, storeEveryMs } = world
     const files = filesAt(context, cluster.name, this.place.host)
-    this.end ??= await this.#readEnd(world, files)
-    const { host, revision, clusterId, askedMs } = await firstAnswering(world)
+    const hosts = Object.values(cluster.members)
+    // The place may also have the chains of another cluster with this name.
+    this.end ??= await this.#readEnd(world, files, (await firstAnswering(world, hosts)).clusterId)
+    const { host, clusterId, ...proof } = await firstAnswering(world, hosts)
+    const { revision, askedMs } = proof
     const isSame = this.end?.chain.clusterId === clusterId
-    if (isSame && revision < (this.end?.last ?? 0))
-      this.#broken = `The cluster has gone back to the revision ${revision}.`
+    const behind = isSame ? revision - (this.end?.last ?? 0) : 0
+    if (behind < 0) this.#broken = `The cluster has gone back to the revision ${revision}.`
+    if (behind > mostBehind) this.#broken = `It was more than ${mostBehind} revisions behind.`
     if (this.end === undefined || !isSame || this.#broken !== undefined) {
       if (isSame && this.end) {
         const since = `after ${new Date(this.end.wholeMs).toISOString()} (revision ${this.end.last})`
@@ -69,6 +99,14 @@ export class PlaceKeeper {
       files,
       encrypt: encryption(cluster),
       from: this.end,
+      proof,
+      storeEveryMs,
+      anotherServes: () =>
+        firstAnswering(
+          world,
+          hosts.filter((other) => other !== host),
+        ).then(Boolean, () => false),
+      onTrouble: (why) => (this.trouble = why),
       onStored: (end) => {
         if (end.wholeMs > (this.end?.wholeMs ?? 0)) this.trouble = ''
         this.end = end
@@ -78,8 +116,14 @@ export class PlaceKeeper {
   }
 
   /** The list begins at the newest snapshot if it can, because a chain has a piece for each second. */
-  async #readEnd({ cluster, context }: KeeperWorld, files: StoredFiles): Promise<ChainEnd | undefined> {
-    const chain = (await listChains(files, this.place, cluster.name)).at(-1)
+  async #readEnd(
+    { cluster, context }: KeeperWorld,
+    files: StoredFiles,
+    clusterId: string,
+  ): Promise<ChainEnd | undefined> {
+    const chain = (await listChains(files, this.place, cluster.name)).findLast(
+      (one) => one.clusterId === clusterId,
+    )
     if (chain === undefined) return undefined
     const { backups } = await findBackups(context, cluster.name, [this.place])
     const newest = backups.find(({ manifest }) => mayContinue(chain, manifest))?.manifest
@@ -90,14 +134,15 @@ export class PlaceKeeper {
   }
 }
 
-async function firstAnswering({ cluster, etcd, signal }: KeeperWorld) {
+async function firstAnswering({ etcd, signal }: KeeperWorld, hosts: readonly string[]) {
   const askedMs = Date.now()
   const stop = new AbortController()
   const own = AbortSignal.any([signal, stop.signal])
-  const asked = Object.values(cluster.members).map(async (host) => ({
+  const asked = hosts.map(async (host) => ({
     host,
     askedMs,
     ...(await etcd.endpoint(host).keyspace(own).now()),
+    answeredMs: Date.now(),
   }))
   try {
     return await Promise.any(asked)

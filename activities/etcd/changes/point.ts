@@ -3,9 +3,12 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { filesAt, type PlaceContext } from '../backup/files.ts'
 import type { Backup, BackupPlace } from '../backup/store.ts'
-import type { DescribedBackups } from '../backup/view.ts'
+import type { Repository } from '../backup/repository.ts'
+import { type BackupView, lineageFields } from '../backup/view.ts'
+import { uncovered } from './archive.ts'
 import {
   begunMs,
+  type ChainBase,
   chainPlaces,
   type ChainReading,
   listChains,
@@ -23,6 +26,7 @@ export const restorePoint = z.strictObject({
   host: text.describe('Host or bucket of the snapshot'),
   path: text.describe('Path of the snapshot'),
   clusterId: text.describe('ID of the cluster that had this data'),
+  ...lineageFields,
   takenAt: text.describe('Time of the snapshot in UTC'),
   snapshotRevision: z.int().describe('Revision of the snapshot'),
   changesHost: text.describe('Host or bucket of the changes after it; "" if it needs none'),
@@ -42,6 +46,8 @@ export const noPoint: RestorePoint = {
   host: '',
   path: '',
   clusterId: '',
+  timeline: '',
+  ownership: 'own',
   takenAt: '',
   snapshotRevision: 0,
   changesHost: '',
@@ -66,7 +72,7 @@ export const snapshotsBefore = (
   { timeMs, revision }: PointTarget,
 ): readonly Backup[] =>
   backups
-    .filter(({ manifest }) => Date.parse(manifest.takenAt) <= timeMs && manifest.revision <= revision)
+    .filter(({ manifest }) => Date.parse(manifest.endedAt) <= timeMs && manifest.revision <= revision)
     .toSorted((a, b) => begunMs(b.manifest) - begunMs(a.manifest))
 
 /** How far the chain of one place leads. */
@@ -86,36 +92,34 @@ export interface FoundPoint {
   readonly point: RestorePoint
   /** A fault lies between the snapshot and the target, and no other place goes further. */
   readonly isShort: boolean
+  /** The changes go on beyond the target. */
+  readonly isAtTarget: boolean
   /** The cluster's history has had no break since. */
   readonly isUnbroken: boolean
 }
 
-/**
- * Follows the changes after a snapshot towards a target, in the place where they lead furthest. With `read`, every piece
- * is read and checked; without it, only the names count, and the target is the end. `everywhere` reads all places.
- */
+export interface PointSearch {
+  readonly target: PointTarget
+  /** `all` reads and checks every piece on the way. `end` reads only those at the target, and goes by the names of the others. */
+  readonly read: 'all' | 'end'
+  /** Read all places. */
+  readonly everywhere?: boolean
+}
+
+/** Follows the changes after a snapshot towards a target, in the place where they lead furthest. */
 export async function findPoint(
   context: PlaceContext,
   cluster: Cluster,
+  { silent, lineage }: Pick<Repository, 'silent' | 'lineage'>,
   snapshot: Backup,
-  {
-    target,
-    read,
-    everywhere = false,
-    silent,
-  }: {
-    readonly target: PointTarget
-    readonly read: boolean
-    readonly everywhere?: boolean
-    readonly silent: readonly string[]
-  },
+  { target, read, everywhere = false }: PointSearch,
 ): Promise<FoundPoint> {
   const places = cluster.backup?.continuous ? chainPlaces(cluster) : []
   const listings = await Promise.all(
     places.map(async (place) =>
       silent.includes(place.host)
         ? { why: `The changes in ${place.host} are unknown, because it does not answer.` }
-        : attempt(() => listAfter(context, cluster, place, snapshot, target)),
+        : attempt(() => listAfter(context, cluster, place, snapshot.manifest, target)),
     ),
   )
   const listed = listings.flatMap((one) => ('value' in one ? (one.value ?? []) : []))
@@ -126,39 +130,39 @@ export async function findPoint(
       holes.push(...(byNames.problem === undefined ? [] : [byNames.problem]))
       continue
     }
-    reaches.push(read ? { ...byNames, ...(await readTowards(reading, target)) } : byNames)
+    reaches.push({
+      ...byNames,
+      ...(read === 'all' ? await readTowards(reading, target) : await readEnd(reading, target)),
+    })
   }
   const [best] = reaches.toSorted(byReach)
   const unknown = listings.flatMap((one) => ('why' in one ? [one.why] : []))
   const problems = [...reaches.flatMap(({ problem }) => problem ?? []), ...holes, ...unknown]
   const isFaulty =
     reaches.some(({ problem }) => problem !== undefined) || (best === undefined && unknown.length > 0)
+  const point = pointOf(snapshot, best, problems)
+  const ownership = lineage.ownershipOf({ ...snapshot.manifest, revision: point.revision })
   return {
-    point: pointOf(snapshot, best, problems),
+    point: { ...point, timeline: lineage.timelineOf(snapshot.manifest), ownership },
     isShort: isFaulty && (best === undefined || best.problem !== undefined),
+    isAtTarget: best?.isAtTarget === true,
     isUnbroken: best?.isNewest === true,
   }
 }
 
-/** Returns the latest state of a cluster with a continuous backup. `clusterId` is that of the wanted backups. */
+/** Returns the latest state after a backup. In the history of the present data it ends where a restore has branched off. */
 export async function findLatestPoint(
   context: PlaceContext,
   cluster: Cluster,
-  { found, backups: views }: DescribedBackups,
-  {
-    clusterId,
-    ...reading
-  }: { readonly read: boolean; readonly everywhere?: boolean; readonly clusterId?: string },
+  found: Repository,
+  { host, path, timeline, ownership }: Pick<BackupView, 'host' | 'path' | 'timeline' | 'ownership'>,
+  search: Omit<PointSearch, 'target'>,
 ): Promise<RestorePoint | undefined> {
-  const usable = found.backups.filter(
-    ({ manifest }, at) =>
-      views[at]?.state !== 'broken' && (clusterId ?? manifest.clusterId) === manifest.clusterId,
-  )
-  const [snapshot] = cluster.backup?.continuous ? snapshotsBefore(usable, latest) : []
-  return (
-    snapshot &&
-    (await findPoint(context, cluster, snapshot, { ...reading, target: latest, silent: found.silent })).point
-  )
+  const snapshot = found.backups.find((one) => one.host === host && one.path === path)
+  if (!snapshot || !cluster.backup?.continuous) return undefined
+  const revision = (ownership === 'own' ? found.lineage.history.get(timeline) : undefined) ?? Infinity
+  return (await findPoint(context, cluster, found, snapshot, { ...search, target: { ...latest, revision } }))
+    .point
 }
 
 const byReach = (a: Reach, b: Reach): number =>
@@ -167,11 +171,11 @@ const byReach = (a: Reach, b: Reach): number =>
 /** A worker that catches up stores old changes late, and with old times in the names. So the names cannot be far ahead. */
 const listedAheadMs = 60_000
 
-async function listAfter(
+export async function listAfter(
   context: PlaceContext,
   cluster: Cluster,
   place: BackupPlace,
-  { manifest }: Backup,
+  manifest: ChainBase,
   target: PointTarget,
 ): Promise<{ readonly byNames: Reach; readonly reading: ChainReading } | undefined> {
   const files = filesAt(context, cluster.name, place.host)
@@ -198,10 +202,26 @@ async function listAfter(
     revision: whole.reduce((most, { last }) => Math.max(most, last), after),
     wholeMs: whole.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0),
     isAtTarget: false,
-    isNewest: chain === chains.at(-1),
+    isNewest: chain === chains.findLast(({ clusterId }) => clusterId === chain.clusterId),
     ...(hole !== undefined && { problem: `In ${files.label(directory)}, ${hole}.` }),
   }
   return { byNames, reading: { cluster, files, directory, pieces, after } }
+}
+
+/** Begins at the first piece that reaches the target. It goes back while all revisions that it has read lie beyond that. */
+async function readEnd(reading: ChainReading, target: PointTarget) {
+  const pieces = uncovered(unbroken(reading.pieces, reading.after).pieces)
+  let at = pieces.findIndex(({ last, wholeMs }) => wholeMs >= target.timeMs || last >= target.revision)
+  // The last piece may have writes from after the time in its name.
+  if (at < 0 && target.timeMs < Infinity) at = pieces.findLastIndex(({ first, last }) => first <= last)
+  if (at < 0) return {}
+  for (let step = 1; ; step *= 2) {
+    const after = Math.max(reading.after, (pieces[at]?.first ?? 0) - 1)
+    const reach = await readTowards({ ...reading, pieces: pieces.slice(at), after }, target)
+    if (reach.revision > after || after === reading.after || reach.problem !== undefined) return reach
+    const changed = pieces.findLastIndex(({ first, last }, index) => index <= at - step && first <= last)
+    at = Math.max(0, changed)
+  }
 }
 
 async function readTowards(reading: ChainReading, target: PointTarget) {
@@ -230,7 +250,7 @@ function pointOf(
   { host, path, manifest }: Backup,
   reach: Reach | undefined,
   problems: string[],
-): RestorePoint {
+): Omit<RestorePoint, keyof typeof lineageFields> {
   const { clusterId, takenAt, revision: snapshotRevision } = manifest
   const changes = reach !== undefined && reach.revision > revisionOf(manifest) ? reach : undefined
   const wholeUntil = reach?.wholeMs ? new Date(reach.wholeMs).toISOString() : ''

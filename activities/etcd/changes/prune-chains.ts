@@ -1,8 +1,30 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { collect } from '../../common/in-order.ts'
 import { filesAt, type PlaceContext } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import type { BackupPlace } from '../backup/store.ts'
+import type { Lineage } from '../backup/timeline.ts'
+import { untimedNamed } from './piece.ts'
 import { begunMs, listChains, listPieces, mayContinue, revisionOf } from './chain.ts'
+
+/** Returns the chains that are known to be of a lineage, oldest first. */
+export async function listOwnChains(
+  context: PlaceContext,
+  { name }: Pick<Cluster, 'name'>,
+  place: BackupPlace,
+  { eras }: Lineage,
+) {
+  return (await listChains(filesAt(context, name, place.host), place, name)).filter(
+    ({ clusterId, startMs }) =>
+      eras.some((era) => era.isProven && era.clusterId === clusterId && startMs < era.untilMs),
+  )
+}
+
+interface Retention {
+  readonly snapshots: readonly BackupManifest[]
+  readonly lineage: Lineage
+  readonly sinceMs: number
+}
 
 /**
  * Removes the changes from before `sinceMs`, except those that a later state needs: the ones after the last snapshot before
@@ -12,10 +34,10 @@ export async function pruneChains(
   context: PlaceContext,
   { name }: Pick<Cluster, 'name'>,
   place: BackupPlace,
-  { snapshots, sinceMs }: { readonly snapshots: readonly BackupManifest[]; readonly sinceMs: number },
+  { snapshots, lineage, sinceMs }: Retention,
 ): Promise<void> {
   const files = filesAt(context, name, place.host)
-  const chains = await listChains(files, place, name)
+  const chains = await listOwnChains(context, { name }, place, lineage)
   for (const [at, chain] of chains.entries()) {
     const nextMs = chains[at + 1]?.startMs ?? Infinity
     const own = snapshots
@@ -33,6 +55,9 @@ export async function pruneChains(
     const old = listed
       .filter(({ last, wholeMs }) => last < before && wholeMs < sinceMs)
       .map((piece) => piece.name)
-    if (old.length > 0) await files.remove(chain.directory, old)
+    const spans = await collect(files.list(chain.directory, 'u'))
+    const limitMs = before === Infinity || !needed ? sinceMs : Math.min(sinceMs, begunMs(needed))
+    for (const names of [old, spans.filter((file) => (untimedNamed(file)?.untilMs ?? Infinity) < limitMs)])
+      if (names.length > 0) await files.remove(chain.directory, names)
   }
 }

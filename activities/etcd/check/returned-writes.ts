@@ -1,7 +1,8 @@
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ifAnswered } from '../client/errors.ts'
-import { allKeys, type StoredKey } from '../client/keyspace.ts'
+import { allKeys } from '../client/keyspace.ts'
+import type { StoredKey } from '../client/stored-key.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
 import { keyNames } from '../keys/staged.ts'
 

@@ -149,6 +149,7 @@ const sentences = {
   futureRevision: 'The member has not reached that revision yet.',
   leaseNotFound: 'The lease has expired or was revoked.',
   authNotEnabled: 'The cluster does not use authentication.',
+  answerTooLarge: '',
   tooManyRequests: 'The member is overloaded. It applies entries more slowly than its log grows.',
   permissionDenied:
     'The user needs the root role for this. If the cluster has no `auth` in the inventory, the user is the one that the client certificate names.',

@@ -34,6 +34,8 @@ export const etcdMessages = [
   ['invalid auth token', 'tokenInvalid'],
   ['revision of auth store is old', 'tokenInvalid'],
   ['authentication failed', 'wrongPassword'],
+  // The client itself: stream-decoder.ts of @grpc/grpc-js.
+  ['Received message larger than max', 'answerTooLarge'],
   // The log of the server: rafthttp, membership/cluster.go, and go.etcd.io/raft.
   ['cluster ID mismatch', 'clusterIdMismatch'],
   ['member count is unequal', 'unmatchedMembership'],

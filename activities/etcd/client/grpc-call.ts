@@ -13,6 +13,9 @@ import { type EtcdMethod, loadEtcdMethods } from './proto.ts'
 import type { TlsMaterial } from './tls-files.ts'
 import { partsOf } from './way.ts'
 
+/** A watch sends all events of a revision in one message. */
+export const mostAnswerBytes = 128 * 2 ** 20
+
 /** Returns a client for a URL. With `socketPath` it connects there, and still expects the member of the URL. */
 export function clientFor(url: string, trust: ChannelCredentials, socketPath?: string): Client {
   const { authority, address, secure } = partsOf(url)
@@ -25,7 +28,7 @@ export function clientFor(url: string, trust: ChannelCredentials, socketPath?: s
     'grpc.max_reconnect_backoff_ms': 250,
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 5000,
-    'grpc.max_receive_message_length': 16 * 1024 * 1024,
+    'grpc.max_receive_message_length': mostAnswerBytes,
     // With the default of 64 KiB, a snapshot would wait for a round trip through SSH after each such piece.
     'grpc-node.flow_control_window': 1024 * 1024,
     // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.

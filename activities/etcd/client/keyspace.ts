@@ -1,11 +1,12 @@
 import { CompareResult, CompareTarget, type IRequestOp } from 'etcd3'
 import { z } from 'zod'
 import type { AllTimeouts } from '../../../dsl/inventory/timeouts.ts'
-import { ActionError } from '../../common/failure.ts'
 import { count, header } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { EtcdError } from './errors.ts'
+import { type StoredKey, storedKey } from './stored-key.ts'
 import { typedClients } from './typed-clients.ts'
+import { watch, type WatchedRevision } from './watch.ts'
 
 /** Many keys at once: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and Lease. */
 export interface Keyspace {
@@ -15,7 +16,7 @@ export interface Keyspace {
   list(range: KeyRange, revision: number): AsyncIterable<StoredKey>
   /** 0 is the present revision. */
   get(key: Buffer, revision: number): Promise<StoredKey | undefined>
-  /** Yields whole revisions, beginning with `from`. Throws `HistoryCompacted`, and `EtcdError` after an hour. */
+  /** Yields whole revisions, beginning with `from`. Throws `HistoryCompacted`, `RevisionTooLarge`, and `EtcdError` after an hour. */
   watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
   /** Writes in one transaction. Returns for each write whether its condition held. */
   write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
@@ -41,23 +42,8 @@ export interface KeyWrite {
   readonly ifAt?: number
 }
 
-export interface WatchedRevision {
-  readonly revision: number
-  readonly events: readonly (StoredKey & { readonly isDelete: boolean })[]
-}
-
 /** The ID in a key without a lease. */
 export const noLease = '0'
-
-export class HistoryCompacted extends ActionError {
-  /** The oldest revision that can be watched. */
-  readonly oldest: number
-
-  constructor(oldest: number) {
-    super(`etcd has compacted its history before the revision ${oldest}.`)
-    this.oldest = oldest
-  }
-}
 
 /** Returns the range of all keys with a prefix. It ends at the prefix with its last byte incremented. */
 export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
@@ -70,34 +56,7 @@ export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
 
 export const allKeys = rangeOf(Buffer.alloc(0))
 
-const bytes = z.instanceof(Uint8Array).transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
-
-const storedKey = z
-  .object({
-    key: bytes,
-    value: bytes,
-    create_revision: count,
-    mod_revision: count,
-    version: count,
-    lease: z.string(),
-  })
-  .transform(({ create_revision: createRevision, mod_revision: modRevision, ...same }) => ({
-    ...same,
-    createRevision,
-    modRevision,
-  }))
-
-export type StoredKey = z.output<typeof storedKey>
-
 const rangeAnswer = z.object({ header, kvs: z.array(storedKey), more: z.boolean() })
-
-const watchAnswer = z.object({
-  canceled: z.boolean(),
-  cancel_reason: z.string(),
-  compact_revision: count,
-  fragment: z.boolean(),
-  events: z.array(z.object({ type: z.number(), kv: storedKey })),
-})
 
 const txnAnswer = z.object({
   responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
@@ -129,7 +88,7 @@ export function keyspaceOver(
       const ask = (key: Buffer, limit: number) =>
         kv.range({ ...range, key, revision, limit, keys_only: keysOnly })
       for (let { key } = range; ;) {
-        // A page with large values exceeds the 16 MiB of an answer. Ten values of etcd's default limit fit.
+        // A page with large values exceeds the limit of an answer.
         const page = rangeAnswer.parse(
           await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10))),
         )
@@ -140,7 +99,11 @@ export function keyspaceOver(
       }
     },
     get: async (key, revision) => rangeAnswer.parse(await kv.range({ key, revision })).kvs[0],
-    watch: (range, from) => watch(channel, { ...range, start_revision: from }, signal),
+    watch(range, from) {
+      const countAt = async (revision: number) =>
+        z.object({ header, count }).parse(await kv.range({ ...range, revision, count_only: true }))
+      return watch({ channel, range, signal, countAt }, from)
+    },
     async write(writes) {
       const shown = { keys: writes.length, first: writes[0]?.key }
       const sending = typedClients((method, request) => change(method, request, shown)).kv
@@ -176,33 +139,6 @@ function operationOf({ key, value, lease, ifAt }: KeyWrite): IRequestOp {
   if (ifAt === undefined) return plain
   const compare = [{ key, target: CompareTarget.Mod, result: CompareResult.Equal, mod_revision: ifAt }]
   return { request_txn: { compare, success: [plain] } }
-}
-
-/**
- * etcd goes on sending after the client has closed its side (`recvLoop` in server/etcdserver/api/v3rpc/watch.go). Without
- * `fragment`, a watcher that is behind gets up to 1,000 revisions in one message of any size.
- */
-async function* watch(
-  channel: Channel,
-  asked: object,
-  signal: AbortSignal,
-): AsyncGenerator<WatchedRevision[]> {
-  const request = { create_request: { ...asked, fragment: true } }
-  let revisions: { revision: number; events: WatchedRevision['events'][number][] }[] = []
-  for await (const raw of channel.stream('Watch', request, { timeoutMs: 3_600_000, signal })) {
-    const answer = watchAnswer.parse(raw)
-    if (answer.compact_revision > 0) throw new HistoryCompacted(answer.compact_revision)
-    if (answer.canceled) throw new ActionError(`etcd has ended the watch: ${answer.cancel_reason}.`)
-    for (const { type, kv } of answer.events) {
-      if (revisions.at(-1)?.revision !== kv.modRevision)
-        revisions.push({ revision: kv.modRevision, events: [] })
-      revisions.at(-1)?.events.push({ ...kv, isDelete: type === 1 })
-    }
-    if (answer.fragment || revisions.length === 0) continue
-    yield revisions
-    revisions = []
-  }
-  throw new ActionError('etcd has closed the watch.')
 }
 
 /** Splits writes into transactions that etcd takes by default: 128 operations, nested ones too, and 1.5 MiB. */

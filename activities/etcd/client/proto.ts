@@ -47,7 +47,34 @@ export function loadEtcdMethods(): ReadonlyMap<string, EtcdMethod> {
     })
     methods.set(name, { ...known, responseDeserialize })
   }
+  const watch = methods.get('Watch')
+  if (watch) methods.set('Watch', { ...watch, responseDeserialize: (bytes) => decodeInParts(watch, bytes) })
   return methods
+}
+
+const fieldsInPart = 2000
+
+/**
+ * Decodes a message lazily, because a million events would block the worker for seconds. Any run of a message's fields is a
+ * message. Those of a watch have only the wire types VARINT and LEN: https://protobuf.dev/programming-guides/encoding/.
+ */
+function* decodeInParts({ responseDeserialize }: EtcdMethod, bytes: Buffer): Generator<object> {
+  let at = 0
+  const readVarint = (): number => {
+    for (let [value, scale] = [0, 1]; ; scale *= 128) {
+      const byte = bytes.readUInt8(at++)
+      value += (byte & 127) * scale
+      if (byte < 128) return value
+    }
+  }
+  while (at < bytes.length) {
+    const start = at
+    for (let fields = 0; fields < fieldsInPart && at < bytes.length; fields++) {
+      const [tag, length] = [readVarint(), readVarint()]
+      if (tag % 8 === 2) at += length
+    }
+    yield responseDeserialize(bytes.subarray(start, at))
+  }
 }
 
 const methodsIn = (definitions: PackageDefinition): Map<string, EtcdMethod> =>

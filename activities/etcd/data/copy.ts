@@ -7,11 +7,11 @@ import { prepareEtcdctlOn } from '../backup/etcdctl-access.ts'
 import { noneReceived, receivedSnapshot } from '../backup/received.ts'
 import { canKeepOn } from '../backup/spare-for-backup.ts'
 import { ownDirectory } from '../backup/store.ts'
-import { ifAnswered } from '../client/errors.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { ifAnswered } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { copyAhead, copyExactly, type CopyRequest } from '../../host/copy/copy.ts'
 import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
@@ -86,13 +86,22 @@ export const copy = defineAction({
       ])
       const member = { endpoint, access, layout: source, binDir: target.binDir, bytesPerSecond, kept }
       const begunAt = new Date().toISOString()
+      const now = keepSnapshot
+        ? await ifAnswered(endpoint.readThroughQuorum({ signal: context.signal }))
+        : undefined
       const copying = copyData([databaseFile])
       // Two transfers at once would take twice the limit.
       if (bytesPerSecond > 0) await copying
       const [place, others] = await Promise.all([receiveDatabase(member, route, context.signal), copying])
       if (!place) return { ...(await copyData([])), snapshot: noneReceived }
       await place()
-      return { ...others, snapshot: kept === '' ? noneReceived : { from, host: to, path: kept, begunAt } }
+      return {
+        ...others,
+        snapshot:
+          kept === '' || !now
+            ? noneReceived
+            : { from, host: to, path: kept, begunAt, revision: now.revision },
+      }
     }
     const data = exact
       ? { ...(await copyData((await hasDatabase(route)) ? [databaseFile] : [])), snapshot: noneReceived }

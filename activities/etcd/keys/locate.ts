@@ -1,21 +1,12 @@
 import { z } from 'zod'
-import { ActionError, attempt, RefusedError } from '../../common/failure.ts'
+import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { withinTime } from '../../common/within-time.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { requirePoint, targetInputs, targetOf } from '../changes/find-point.ts'
 import { latest, noPoint, restorePoint } from '../changes/point.ts'
-import type { EtcdEndpoint } from '../client/cluster.ts'
-import { EtcdError } from '../client/errors.ts'
-import {
-  allKeys,
-  HistoryCompacted,
-  type Keyspace,
-  type KeyRange,
-  type WatchedRevision,
-} from '../client/keyspace.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
-import { isTerminating, type KeySelection, selectionInputs, selectionOf } from './selection.ts'
+import { findBeforeDeletion, hasRevision } from './last-deletion.ts'
+import { selectionInputs, selectionOf } from './selection.ts'
 
 export const keysLocate = defineAction({
   name: 'keys.locate',
@@ -40,99 +31,27 @@ export const keysLocate = defineAction({
       inHistory: true,
       point: { ...noPoint, revision, text: `The cluster's own history, at the revision ${revision}${more}.` },
     })
-    if (target === latest)
+    const isLive = asked.timeline === ''
+    if (isLive && target === latest)
       return inHistory(
-        await beforeDeletion(context, endpoint, selection, now.revision),
+        await findBeforeDeletion(keyspace, selection, now.revision),
         ', before the last deletion',
       )
-    if (asked.revision > now.revision)
+    if (isLive && asked.revision > now.revision)
       throw new RefusedError(
         `${asked.cluster} is at the revision ${now.revision}, so it never had ${asked.revision}.`,
         { code: 'state-unavailable' },
       )
-    if (asked.revision > 0 && (await hasRevision(keyspace, asked.revision)))
+    if (isLive && asked.revision > 0 && (await hasRevision(keyspace, asked.revision)))
       return inHistory(asked.revision, '')
     const { point, isUnbroken } = await requirePoint(
       context,
       clusterNamed(context.inventory, asked.cluster),
-      target,
+      { target, timeline: asked.timeline, read: 'end' },
     )
-    const isOwn = isUnbroken && point.clusterId === now.clusterId && point.wholeUntil !== ''
+    const isOwn =
+      isUnbroken && point.ownership === 'own' && point.clusterId === now.clusterId && point.wholeUntil !== ''
     if (!isOwn || !(await hasRevision(keyspace, point.revision))) return { inHistory: false, point }
     return inHistory(point.revision, `, which is whole up to ${point.wholeUntil}`)
   },
 })
-
-async function hasRevision(keyspace: Keyspace, revision: number): Promise<boolean> {
-  try {
-    await keyspace.get(Buffer.from([0]), revision)
-    return true
-  } catch (error) {
-    if (error instanceof EtcdError && ['compacted', 'futureRevision'].includes(error.code)) return false
-    throw error
-  }
-}
-
-/** A namespace is deleted over many revisions, and the first marks it as terminating. */
-async function beforeDeletion(
-  context: ActionContext,
-  endpoint: EtcdEndpoint,
-  { range, namespaceKey, text }: KeySelection,
-  now: number,
-): Promise<number> {
-  let [found, isDying] = [0, false]
-  await readHistory(
-    context,
-    endpoint,
-    { range: namespaceKey ? { key: namespaceKey } : range, now },
-    (changed) => {
-      const dies = changed.events.some(
-        ({ isDelete, value }) => isDelete || (namespaceKey && isTerminating(value)),
-      )
-      if (dies && !(isDying && namespaceKey)) found = changed.revision - 1
-      isDying = dies
-    },
-  )
-  if (found > 0 && (await hasRevision(endpoint.keyspace(context.signal), found))) return found
-  throw new RefusedError(
-    `The history of the cluster has no state before a deletion of ${text}. Name a time, so that the backups are used.`,
-    { code: 'state-unavailable' },
-  )
-}
-
-const historyMs = 5 * 60_000
-
-/**
- * A watch on some keys does not say when it has sent all old changes. So it watches all keys, where every revision has an
- * event, up to the present one.
- */
-async function readHistory(
-  { signal }: ActionContext,
-  endpoint: EtcdEndpoint,
-  { range, now }: { readonly range: KeyRange; readonly now: number },
-  take: (changed: WatchedRevision) => void,
-): Promise<void> {
-  const { key, range_end: end } = range
-  const isIn = (one: Buffer): boolean =>
-    end ? one.compare(key) >= 0 && one.compare(end) < 0 : one.equals(key)
-
-  const readFrom = async (from: number, own: AbortSignal): Promise<void> => {
-    if (from > now) return
-    try {
-      for await (const revisions of endpoint.keyspace(own).watch(allKeys, from)) {
-        for (const { revision, events } of revisions) {
-          const within = events.filter((event) => isIn(event.key))
-          if (within.length > 0) take({ revision, events: within })
-        }
-        if ((revisions.at(-1)?.revision ?? 0) >= now) return
-      }
-    } catch (error) {
-      if (!(error instanceof HistoryCompacted)) throw error
-      await readFrom(error.oldest + 1, own)
-    }
-  }
-  const late = () => new ActionError(`Its history was not read within ${historyMs / 60_000} min.`)
-  const read = await attempt(() => withinTime({ ms: historyMs, signal }, (own) => readFrom(2, own), late))
-  if ('why' in read)
-    throw new ActionError(`The last deletion is unknown. ${read.why} Name a time or a revision.`)
-}

@@ -72,6 +72,16 @@ export function selectionOf(asked: Selecting): KeySelection {
 /**
  * The deletion of a namespace first sets its phase. The value is protobuf or JSON, and has the phase as text in both.
  * Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
+ *
+ * An encrypted value hides that. Then the service account `default` tells: a controller keeps it in every active namespace,
+ * and the first pass of a deletion removes it. Source: Kubernetes, "Managing Service Accounts".
  */
-export const isTerminating = (namespace: Buffer): boolean =>
-  namespace.includes('\n\vTerminating') || namespace.includes('"phase":"Terminating"')
+export async function isBeingDeleted(
+  { key, value }: Readonly<Record<'key' | 'value', Buffer>>,
+  exists: (key: Buffer) => boolean | Promise<boolean>,
+): Promise<boolean> {
+  if (value.toString('latin1', 0, 8) !== 'k8s:enc:')
+    return value.includes('\n\vTerminating') || value.includes('"phase":"Terminating"')
+  const name = key.toString().split('/').at(-1)
+  return !(await exists(Buffer.from(`${registry}serviceaccounts/${name}/default`)))
+}

@@ -10,9 +10,10 @@ import { revisionOf } from '../changes/chain.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { type Keyspace, noLease } from '../client/keyspace.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
-import { changesDecryptable, changesOf } from '../restore/changes-apply.ts'
+import { changesOf } from '../changes/changes-of.ts'
+import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
-import { isTerminating, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
+import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
 import { keyNames, mostKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
 
 const input = z.strictObject({
@@ -179,8 +180,17 @@ async function readAt(keyspace: Keyspace, selection: KeySelection, revision: num
 async function refuseTerminating({ namespaceKey, text }: KeySelection, former: FormerKeys, live: Keyspace) {
   if (namespaceKey === undefined) return
   const [then, now] = [former.get(namespaceKey)?.value, (await live.get(namespaceKey, 0))?.value]
-  if (now && isTerminating(now))
+  if (
+    now &&
+    (await isBeingDeleted(
+      { key: namespaceKey, value: now },
+      async (key) => (await live.get(key, 0)) !== undefined,
+    ))
+  )
     throw new ActionError(`Kubernetes is still deleting ${text}. Wait until it is gone.`)
-  if (then && isTerminating(then))
+  if (
+    then &&
+    (await isBeingDeleted({ key: namespaceKey, value: then }, (key) => former.get(key) !== undefined))
+  )
     throw new ActionError(`Kubernetes was already deleting ${text} then. Name an earlier time.`)
 }

@@ -8,12 +8,12 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { decryption } from '../backup/age.ts'
 import { loginReadable } from '../backup/etcdctl-access.ts'
-import { filesAt, hostFiles } from '../backup/files.ts'
+import { hostFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { readManifest } from '../backup/store.ts'
-import { changesUpTo, revisionOf } from '../changes/chain.ts'
-import type { PieceContent } from '../changes/piece.ts'
-import { type RestorePoint, restorePoint } from '../changes/point.ts'
+import { revisionOf } from '../changes/chain.ts'
+import { changesOf, earlierPoint } from '../changes/changes-of.ts'
+import { noPoint, restorePoint } from '../changes/point.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
@@ -27,6 +27,10 @@ const input = z.strictObject({
   host: z.string().describe('The host to work on'),
   path: z.string().describe("Path of the run's copy of the snapshot there, which is removed afterwards"),
   point: restorePoint.describe('The state to reach, from backup.point'),
+  orEarlier: z
+    .boolean()
+    .default(false)
+    .describe('If no place has a sound copy of a piece, end before it instead of failing'),
   sample: z
     .int()
     .min(0)
@@ -63,6 +67,7 @@ export const changesApply = defineAction({
       .string()
       .describe('Path of the new snapshot on that host. Its manifest tells the revision that it stands for'),
     keys: z.int().describe('Number of its keys'),
+    point: restorePoint.describe('The state that it has'),
     refusesLogin: z.boolean().describe("The snapshot is known to refuse the inventory's user or password"),
     problems: z.array(z.string()).describe('Differences from the running cluster, one sentence each'),
     notCompared: z.array(z.string()).describe('Why it could not be compared, one sentence each'),
@@ -85,7 +90,7 @@ export const changesApply = defineAction({
       problems: [],
     },
   },
-  complete: (given) => ({ refusesLogin: false, problems: [], notCompared: [], ...given }),
+  complete: (given) => ({ point: noPoint, refusesLogin: false, problems: [], notCompared: [], ...given }),
   timeoutMs: scratchLimitMs,
   preconditions: [loginReadable, changesDecryptable, programsInstalled, roomForScratch],
   probe: async (asked, context) => {
@@ -94,7 +99,10 @@ export const changesApply = defineAction({
     const made =
       (await files.size(`${path}.json`)) === undefined ? undefined : await readManifest(files, `${path}.json`)
     const notCompared = asked.sample > 0 ? ['An earlier try has applied the changes.'] : []
-    return made && { path, keys: made.keys, refusesLogin: false, problems: [], notCompared }
+    const point =
+      made &&
+      earlierPoint(asked.point, made.revision, Date.parse(made.takenAt), 'A later piece cannot be used.')
+    return made && point && { path, point, keys: made.keys, refusesLogin: false, problems: [], notCompared }
   },
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
@@ -115,23 +123,12 @@ const fileOf = ({ cluster, point }: Applying): string =>
 const resultOf = (asked: Applying, context: ActionContext): string =>
   `${receivedIn(context.host(asked.host), context)}/${fileOf(asked)}`
 
-/** Yields the changes between the snapshot of a state and that state. */
-export async function* changesOf(
-  context: ActionContext,
-  cluster: Cluster,
-  point: RestorePoint,
-): AsyncGenerator<PieceContent> {
-  if (point.changesPath === '') return
-  const files = filesAt(context, cluster.name, point.changesHost)
-  const after = revisionOf({ revision: point.snapshotRevision })
-  yield* changesUpTo({ cluster, files, directory: point.changesPath, after }, point.revision)
-}
-
 const everyKey = Buffer.alloc(0)
 
 /** Returns undefined if a lease has ended before the data was saved. */
 async function apply(context: ActionContext, cluster: Cluster, asked: Applying, leastSeconds: number) {
-  const { host, path, point } = asked
+  const { host, path } = asked
+  let { point } = asked
   const { signal } = context
   return withScratchEtcd(
     context,
@@ -152,7 +149,10 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
       const replaying = {
         keyspace: endpoint.keyspace(signal),
         from,
-        changes: changesOf(context, cluster, point),
+        changes: changesOf(context, cluster, point, {
+          orEarlier: asked.orEarlier,
+          onFault: (reached) => (point = reached),
+        }),
       }
       const replayed = await replay(
         { ...replaying, leastSeconds, onProgress },
@@ -162,7 +162,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
       })
       const ready = await count()
       if (replayed?.keys !== ready.keys) return undefined
-      const compared = await compareWithCluster(context, asked, replayed, {
+      const compared = await compareWithCluster(context, { ...asked, point }, replayed, {
         endpoint,
         revision: ready.revision,
       })
@@ -182,6 +182,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
         kvHash: '',
         compactRevision: 0,
         takenAt: point.wholeUntil || point.takenAt,
+        endedAt: point.wholeUntil || point.takenAt,
         run: context.run.id,
         sequence: 0,
         file: fileOf(asked),
@@ -189,7 +190,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
         storedSha256: file.sha256,
         recipients: [],
       }
-      return { manifest, refusesLogin, ...compared }
+      return { manifest, point, refusesLogin, ...compared }
     },
   )
 }

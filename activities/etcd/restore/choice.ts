@@ -22,7 +22,7 @@ export const surveyed = fieldsFrom(
   ] as const),
   ...(['recommend', 'because', 'mendFirst', 'needless', 'startable', 'survivor', 'snapshot'] as const),
   ...(['knownRevision', 'knownIndex', 'whyRevisionUnknown', 'lossByHost'] as const),
-  ...(['backups', 'newestBackup', 'point', 'rejected'] as const),
+  ...(['backups', 'newestBackup', 'point', 'rejected', 'timeline', 'lineage'] as const),
 )
   .extend({
     hosts: z.array(

@@ -113,6 +113,7 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
       (tried.memberId !== memberId || tried.revision < revision) &&
       `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use it. Use etcd-restore-snapshot.`,
     !named &&
+      backup.ownership === 'own' &&
       backup.clusterId === tried?.clusterId &&
       backup.revision > tried.revision &&
       `The newest sound backup is at revision ${backup.revision}, but the data of ${member} only at ${tried.revision}. Restore the backup (etcd-restore-snapshot), or set host to use this data anyway.`,

@@ -2,6 +2,9 @@ import { z } from 'zod'
 import { revivedLeases } from '../../../views/recovery.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { definePureAction, fieldsFrom } from '../../engine/action/pure-action.ts'
+import { ownershipWarning } from '../backup/timeline.ts'
+import type { BackupView } from '../backup/view.ts'
+import { branchPoint } from './begin-timeline.ts'
 import { restorePoint } from '../changes/point.ts'
 import { recoveryChoice, recoveryRequest } from './choice.ts'
 import { placement } from './plan.ts'
@@ -30,7 +33,13 @@ const output = z.strictObject({
   loss: z
     .strictObject({ source: text, revision: z.int(), knownRevision: z.int() })
     .describe('The data loss, as `covers` of an approval and `loss` of a restore take it'),
-  asChosen: z.boolean().describe('The prepared snapshot has a hash, and all revisions that were expected'),
+  asChosen: z
+    .boolean()
+    .describe(
+      'The prepared snapshot has a hash, and all revisions that were expected, and is of this lineage',
+    ),
+  branch: branchPoint.describe('For timeline.begin'),
+  warning: text.describe('That the backup may belong to another cluster; "" if it is of this lineage'),
   lost: text.describe('The lost writes as sentences; "" if there are none'),
   lostRevisions: z.int().describe('Their number, for a survivor in log entries; -1 if it is unknown'),
   takenAt: text.describe('Time of the snapshot in UTC'),
@@ -93,10 +102,14 @@ function figuresOf({ choice, sent, snapshot, point = choice.point }: Asked) {
   const counted = snapshot?.storageVersion ? [snapshot.totalKey, snapshot.totalKey - 1] : []
   const highest = Math.max(survey.knownRevision, survey.knownIndex, choice.since.revision, revision)
   const bumpBy = bump === 0 ? 0 : Math.max(bump, 2 * (highest - within))
+  const origin = originOf(choice, point, manifest)
+  const warning = origin ? ownershipWarning(choice.cluster, origin) : ''
   return {
+    branch: { replaces: survey.timeline, parent: origin?.timeline ?? '', revision },
+    warning,
     ...lostWrites(choice, revision, keys, manifest?.clusterId),
     loss: { source, revision, knownRevision: isKnown ? survey.knownRevision : -1 },
-    asChosen: sent?.hashed !== false && point.revision >= choice.point.revision,
+    asChosen: warning === '' && sent?.hashed !== false && point.revision >= choice.point.revision,
     takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'a time that nothing tells'),
     point,
     paths: sent?.paths ?? {},
@@ -105,6 +118,23 @@ function figuresOf({ choice, sent, snapshot, point = choice.point }: Asked) {
     raised: within + bumpBy,
     keys: keys >= 0 ? [keys] : counted,
   }
+}
+
+type Origin = Pick<BackupView, 'clusterId' | 'timeline' | 'ownership'>
+
+/** Returns whose data is restored; undefined for a snapshot without a manifest. */
+function originOf(
+  { survey, way, host, path }: Asked['choice'],
+  point: Asked['choice']['point'],
+  sent?: Origin,
+): Origin | undefined {
+  if (way !== 'snapshot') return { clusterId: survey.clusterId, timeline: survey.timeline, ownership: 'own' }
+  if (point.path !== '') return point
+  const found = survey.backups.find((one) => one.host === host && one.path === path) ?? sent
+  // A file that a person has brought is in no list.
+  const isForeign =
+    found?.ownership === 'own' && survey.lineage.length > 0 && !survey.lineage.includes(found.clusterId)
+  return isForeign ? { ...found, ownership: 'other' } : found
 }
 
 function lostWrites(choice: Asked['choice'], revision: number, keys: number, backupOf = '') {
@@ -172,12 +202,13 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
   ]
 }
 
-function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost }: Figures): Lines {
+function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost, warning }: Figures): Lines {
   const { way, survey, planned } = choice
   if (way === 'start' && survey.decision === 'quorum-members-stopped') return ['None.']
   if (way === 'start') return [survey.recommend === 'start' ? survey.because : 'None is expected.']
   const isRead = way === 'survivor' ? choice.path !== '' : sent !== undefined
   return [
+    !planned && warning,
     !planned && survey.needless,
     isRead ? lost || 'No acknowledged write is lost.' : survey[way === 'survivor' ? way : 'snapshot'].loses,
     ...(way === 'snapshot' ? (sent?.unknown ?? plan.snapshotUnknown) : []),

@@ -12,6 +12,7 @@ import { asSnapshot, openSnapshot } from '../backup/unpack.ts'
 import { sendFile } from '../backup/send-file.ts'
 import { digestFunction, evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import type { Backup } from '../backup/store.ts'
+import { Lineage } from '../backup/timeline.ts'
 import { backupView, viewOf } from '../backup/view.ts'
 import { allOf, no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
@@ -128,7 +129,7 @@ export const snapshotDistribute = defineAction({
       : await copyOnSource(context, file, distribution)
     const output = {
       ...(await spread(context, first, file, distribution)),
-      backups: backup ? [viewOf(backup, '', 'sound')] : [],
+      backups: backup ? [viewOf(backup, new Lineage([], backup.manifest.clusterId), '')] : [],
       hashed: !isBare,
       unknown: unknownAbout({ backup, isBare }),
     }

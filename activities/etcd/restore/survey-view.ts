@@ -107,6 +107,11 @@ export const survey = z.strictObject({
     .describe('What a new cluster from the data of each host would lose'),
   startable: z.array(text).describe('Hosts of members whose stopped etcd has its data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
+  timeline: text.default('').describe('The timeline of the cluster; "" if none of its hosts can tell'),
+  lineage: z
+    .array(text)
+    .default([])
+    .describe('The cluster IDs that it is known to have had, the latest first'),
   newestBackup: backupView.describe('The newest sound backup; its path is "" if there is none'),
   point: restorePoint.describe('The latest state with the continuous backup; its path is "" without one'),
   rejected: z.array(text).describe('Why each later backup cannot be used, one sentence each'),

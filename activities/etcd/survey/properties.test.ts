@@ -139,7 +139,15 @@ const backup = {
 }
 
 const recovery = (seen: Observation) =>
-  reportRecovery(seen, { backups: [backup], newestBackup: backup, unreadHosts: [], differ: '', unknown: [] })
+  reportRecovery(seen, {
+    backups: [backup],
+    newestBackup: backup,
+    timeline: '',
+    lineage: [backup.clusterId],
+    unreadHosts: [],
+    differ: '',
+    unknown: [],
+  })
 
 /** The most that the remedies give up. */
 const harmOf = (findings: readonly Finding[]): number =>

@@ -6,7 +6,9 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
 import { askingEachHostOnce, observe } from '../observe/observe.ts'
 import { hostViewOf } from './host-view.ts'
-import { clusterIdOf, reportRecovery } from './recovery-report.ts'
+import { readRepository } from '../backup/repository.ts'
+import { commonClusterId } from '../rules/recovery.ts'
+import { reportRecovery } from './recovery-report.ts'
 import { completeSurvey, survey } from '../restore/survey-view.ts'
 
 export const recoverSurvey = defineAction({
@@ -32,22 +34,21 @@ export const recoverSurvey = defineAction({
   run: async ({ cluster: name, verify, compare }, given) => {
     const cluster = clusterNamed(given.inventory, name)
     const context = askingEachHostOnce(given)
-    const [seen, kept] = await Promise.all([
-      observe(context, cluster, { hash: false, details: false }),
-      describeBackups(context, cluster, verify),
-    ])
+    const observing = observe(context, cluster, { hash: false, details: false })
+    const clusterId = observing.then((seen) =>
+      commonClusterId(seen.hosts.filter(({ member }) => member !== '')),
+    )
+    const [seen, found] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
     const hosts = seen.hosts.map(hostViewOf)
-    const compared = compare ? await compareCopies(context, cluster, hosts) : { differ: '', unknown: [] }
-    // A store can hold backups of another cluster with the same name.
-    const clusterId = clusterIdOf(seen, kept.backups)
-    const missed =
-      kept.newest.clusterId !== clusterId && kept.backups.some((backup) => backup.clusterId === clusterId)
-    const own = missed ? await describeBackups(context, cluster, verify, clusterId) : kept
-    const used = own.newest.path === '' ? kept : own
-    const { backups, newest, unknown, unreadHosts } = used
-    const asked = { read: false, clusterId: newest.clusterId }
-    const point = newest.path === '' ? undefined : await findLatestPoint(context, cluster, used, asked)
+    const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
+      describeBackups(context, found, verify),
+      compare ? compareCopies(context, cluster, hosts) : { differ: '', unknown: [] },
+    ])
+    const point = await findLatestPoint(context, cluster, found, newest, { read: 'end' })
+    const { eras } = found.lineage
     return reportRecovery(seen, {
+      timeline: (found.isConfirmed && eras[0]?.id) || '',
+      lineage: eras.map((era) => era.clusterId),
       backups,
       unreadHosts,
       newestBackup: newest,

@@ -39,6 +39,8 @@ function judged(hosts: readonly Host[], kept: Partial<Kept> = {}, more: Sample =
   return reportRecovery(sampleSurvey({ ...sample, ...more }), {
     newestBackup,
     backups: [newestBackup],
+    timeline: '',
+    lineage: [newestBackup.clusterId],
     unreadHosts: [],
     differ: '',
     unknown: [],

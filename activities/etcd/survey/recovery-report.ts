@@ -17,7 +17,7 @@ import { hostViewOf } from './host-view.ts'
 import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 
 /** What a recovery reads besides the cluster. */
-export interface Kept {
+export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
   readonly backups: readonly BackupView[]
   readonly newestBackup: BackupView
   /** The hosts and buckets whose backups are unknown. */
@@ -35,7 +35,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const { lost: verdict, recoverable, why, voters } = seen.quorum
   const hosts = seen.hosts.map(hostViewOf)
   const found = { ...kept, hosts }
-  const clusterId = clusterIdOf(seen, found.backups)
+  const clusterId = commonClusterId(seen.hosts, kept.lineage[0]) || (kept.lineage[0] ?? '')
   const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
   const knownRevision = Math.max(
     0,
@@ -62,7 +62,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
     decision?.way === 'restore'
-      ? chooseSource(seen, usable, { survivor, snapshot })
+      ? chooseSource(seen, usable, { survivor, snapshot, newestBackup: kept.newestBackup })
       : { recommend: decision?.way ?? 'none', because: decided || `The quorum is not lost: ${why}` }
   return {
     lost: recoverable,
@@ -85,6 +85,8 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     unreachable: hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
     unread: unreadOf(hosts),
     differ: found.differ,
+    timeline: kept.timeline,
+    lineage: kept.lineage,
     backups: [...found.backups],
     newestBackup: found.newestBackup,
     point: found.point ?? noPoint,
@@ -105,7 +107,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
 function chooseSource(
   { quorum: { majorityRunsUnread } }: Observation,
   usable: readonly HostView[],
-  { survivor, snapshot }: Pick<RecoverySurvey, 'survivor' | 'snapshot'>,
+  { survivor, snapshot, newestBackup }: Pick<RecoverySurvey, 'survivor' | 'snapshot' | 'newestBackup'>,
 ): Pick<RecoverySurvey, 'recommend' | 'because'> {
   const choose = (recommend: RecoverySurvey['recommend'], because: string) => ({ recommend, because })
   const unread =
@@ -118,6 +120,11 @@ function chooseSource(
       `${running} way=survivor stops it, reads that data and compares it with the backups.`,
     )
   if (unread) return choose('none', `${running} Stop etcd there, and run etcd-recover again.`)
+  if (survivor.possible && snapshot.possible && newestBackup.ownership !== 'own')
+    return choose(
+      'survivor',
+      `No sound backup is in the history of the data on ${survivor.host}, so way=survivor loses the least.`,
+    )
   if (survivor.possible && (!snapshot.possible || Math.max(1, survivor.revision) >= snapshot.revision))
     return choose(
       'survivor',
@@ -145,12 +152,6 @@ function adviceWhileServing(hosts: readonly HostView[], clusterId: string): stri
   if (2 * own.filter(({ answers }) => answers).length > members.length)
     return `${stray} Replace ${strays.map(({ member }) => member).join(' and ')} with etcd-replace-member.`
   return `${stray} Decide whose data to keep. If it is that on ${names(own)}, stop etcd on ${names(strays)}. Then run etcd-inspect.`
-}
-
-/** Returns the cluster ID of most data directories. The last backup decides a tie, or alone if no data is left. */
-export function clusterIdOf({ hosts }: Observation, backups: readonly BackupView[]): string {
-  const last = byAge(backups)[0]?.clusterId ?? ''
-  return commonClusterId(hosts, last) || last
 }
 
 const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
@@ -220,8 +221,8 @@ function rejectedBefore(newest: BackupView, backups: readonly BackupView[]): str
   return byAge(backups)
     .filter(({ takenAt, path }) => takenAt > newest.takenAt && path !== newest.path)
     .map(
-      ({ host, path, takenAt, revision, state, why, clusterId }) =>
-        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : `it belongs to cluster ${clusterId}`}.`,
+      ({ host, path, takenAt, revision, state, why, clusterId, ownership }) =>
+        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : ownership === 'abandoned' ? 'a restore has undone it' : `it belongs to cluster ${clusterId}`}.`,
     )
 }
 

@@ -2,9 +2,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { apiServerPort } from '../../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../../lab/hosts/names.ts'
 import { createKubernetesClient, type KubernetesClient } from '../../../lab/kubernetes-client.ts'
-import { readWholeTimes } from '../../../worker/steps/continuous-backup.ts'
 import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
+import { untilStored } from '../../support/changes.ts'
 import { type ObjectStore, setBackup, startObjectStore } from '../../support/object-store.ts'
 import { eventually, until } from '../../support/until.ts'
 
@@ -22,17 +22,9 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     return { code: status, ...JSON.parse(text) }
   }
   const uids = () => Promise.all(objects.map(async (path) => (await ask('GET', path)).metadata.uid))
-  const untilWhole = async (): Promise<string> => {
-    const nowMs = Date.now()
-    const isWhole = async () =>
-      ((await readWholeTimes(world.connection.client, 'demo'))['@offsite'] ?? 0) > nowMs
-    await until('the backup to be whole', isWhole, 180_000)
-    const lock = world.connection.client.workflow.getHandle('quorate-lock/demo')
-    await until('the snapshot to end', async () => (await lock.describe()).status.name !== 'RUNNING')
-    return new Date().toISOString()
-  }
+  const untilWhole = () => untilStored(world)
 
-  /** The lab has no controller manager, so this does the work of its namespace controller. */
+  /** This lab has no controller manager, so this does the work of its namespace controller. */
   async function deleteNamespace(): Promise<void> {
     const { code: _code, ...namespace } = await ask('DELETE', shop)
     for (const path of objects.slice(1)) await ask('DELETE', path)
@@ -70,7 +62,9 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     expect(before).not.toContain(undefined)
     await deleteNamespace()
     const restoring = await run('etcd-restore-keys', { namespace: 'shop' })
-    expect(await approve(restoring)).toMatch(/own history.*4 keys do not exist/s)
+    expect(await approve(restoring)).toMatch(
+      /own history.*4 keys do not exist.*cannot stop kube-controller-manager/s,
+    )
     await restoring.result()
     expect(await uids()).toEqual(before)
     expect(await ask('GET', shop)).toMatchObject({ status: { phase: 'Active' } })

@@ -1,0 +1,116 @@
+import {
+  GetBucketVersioningCommand,
+  ListObjectsV2Command,
+  ListObjectVersionsCommand,
+  type S3Client,
+} from '@aws-sdk/client-s3'
+import { statusOf } from './s3-client.ts'
+
+/** A version of an object, or a folder. A plain delete leaves a marker in a bucket with versions. */
+export interface ObjectVersion {
+  readonly key: string
+  readonly bytes: number
+  readonly modifiedMs: number
+  readonly version?: string | undefined
+  readonly isMarker?: true
+}
+
+interface Entry {
+  readonly Key?: string | undefined
+  readonly Size?: number | undefined
+  readonly VersionId?: string | undefined
+  readonly LastModified?: Date | undefined
+}
+
+type Query = Readonly<Record<'Bucket' | 'Prefix' | 'Delimiter', string>>
+
+/** Lists a bucket to its end, or throws. */
+export class BucketListing {
+  /** True if the bucket may have versions that the credentials cannot list. */
+  hidesVersions = false
+  readonly #client: S3Client
+  readonly #bucket: string
+  #hasVersions = true
+
+  constructor(client: S3Client, bucket: string) {
+    this.#client = client
+    this.#bucket = bucket
+  }
+
+  /** Yields the versions of each key, newest first and markers last. */
+  async *keys(prefix: string, after = ''): AsyncGenerator<readonly [ObjectVersion, ...ObjectVersion[]]> {
+    let same: [ObjectVersion, ...ObjectVersion[]] | undefined
+    for await (const page of this.#pages({ Bucket: this.#bucket, Prefix: prefix, Delimiter: '/' }, after))
+      for (const entry of page.filter(({ key }) => key > after).toSorted(byKey)) {
+        if (same?.[0].key === entry.key) same.push(entry)
+        else {
+          if (same) yield same
+          same = [entry]
+        }
+      }
+    if (same) yield same
+  }
+
+  async *#pages(query: Query, after: string): AsyncGenerator<readonly ObjectVersion[]> {
+    let [KeyMarker, VersionIdMarker]: (string | undefined)[] = [after || undefined, undefined]
+    const seen = new Set<string>()
+    const advance = (token: string | undefined): string => {
+      if (!token || seen.has(token)) throw new Error('the store cut the list short, and named no next page')
+      seen.add(token)
+      return token
+    }
+    while (this.#hasVersions) {
+      const page = await this.#client
+        .send(new ListObjectVersionsCommand({ ...query, KeyMarker, VersionIdMarker }))
+        .catch((error: unknown) => this.#doWithoutVersions(error))
+      if (!page) break
+      const { Versions = [], DeleteMarkers = [], IsTruncated, NextKeyMarker } = page
+      // Google answers with generations and `NextMarker`, which the SDK drops. Its plain list is compatible.
+      // Source: https://cloud.google.com/storage/docs/xml-api/get-bucket-list.
+      const hasIds = [...Versions, ...DeleteMarkers].some(({ VersionId }) => VersionId)
+      this.#hasVersions = hasIds || !(Versions.length > 0 || (IsTruncated && !NextKeyMarker))
+      if (!this.#hasVersions) break
+      yield [
+        ...Versions.map(versionOf),
+        ...DeleteMarkers.map((marker) => ({ ...versionOf(marker), isMarker: true as const })),
+        ...foldersIn(page),
+      ]
+      if (!IsTruncated) return
+      advance(NextKeyMarker && `${NextKeyMarker} ${page.NextVersionIdMarker}`)
+      ;[KeyMarker, VersionIdMarker] = [NextKeyMarker, page.NextVersionIdMarker]
+    }
+    for (let ContinuationToken: string | undefined; ;) {
+      const page = await this.#client.send(
+        new ListObjectsV2Command({ ...query, StartAfter: KeyMarker, ContinuationToken }),
+      )
+      yield [...(page.Contents ?? []).map(versionOf), ...foldersIn(page)]
+      if (!page.IsTruncated) return
+      ContinuationToken = advance(page.NextContinuationToken)
+    }
+  }
+
+  /** A store without versions answers 501. After a 403, a bucket that never had versioning has no status. */
+  async #doWithoutVersions(refusal: unknown): Promise<undefined> {
+    if (![403, 501].includes(statusOf(refusal))) throw refusal
+    if (statusOf(refusal) === 403)
+      this.hidesVersions = await this.#client
+        .send(new GetBucketVersioningCommand({ Bucket: this.#bucket }))
+        .then(
+          ({ Status }) => Status !== undefined,
+          () => true,
+        )
+    this.#hasVersions = false
+  }
+}
+
+const versionOf = ({ Key = '', Size = 0, VersionId, LastModified }: Entry): ObjectVersion => ({
+  key: Key,
+  bytes: Size,
+  modifiedMs: LastModified?.getTime() ?? 0,
+  version: VersionId,
+})
+
+const foldersIn = (page: { CommonPrefixes?: { Prefix?: string | undefined }[] | undefined }) =>
+  (page.CommonPrefixes ?? []).map(({ Prefix }) => versionOf({ Key: Prefix }))
+
+const byKey = (a: ObjectVersion, b: ObjectVersion): number => Number(a.key > b.key) - Number(a.key < b.key)

@@ -1,0 +1,76 @@
+import {
+  DeleteObjectCommand,
+  DeleteObjectsCommand,
+  HeadObjectCommand,
+  type S3Client,
+} from '@aws-sdk/client-s3'
+import { messageOf } from '../../../dsl/util/text.ts'
+import { collect, inOrder } from '../../common/in-order.ts'
+import { statusOf } from './s3-client.ts'
+import type { ObjectVersion } from './s3-list.ts'
+
+interface Denial {
+  readonly Key?: string | undefined
+  readonly VersionId?: string | undefined
+  readonly Message?: string | undefined
+}
+
+/** Source: Amazon S3 API reference, DeleteObjects. */
+const mostInRequest = 1000
+
+/**
+ * Deletes versions by their IDs. The store refuses that for a locked one, whereas a plain delete would hide it. Returns
+ * false after the first batch with a locked version, and throws if the store refuses for another reason.
+ */
+export async function removeVersions(
+  client: S3Client,
+  Bucket: string,
+  versions: readonly ObjectVersion[],
+): Promise<boolean> {
+  for (let at = 0; at < versions.length; at += mostInRequest) {
+    const batch = versions.slice(at, at + mostInRequest)
+    const [denied] = await removeBatch(client, Bucket, batch)
+    if (denied === undefined) continue
+    if (await isLocked(client, Bucket, denied)) return false
+    throw new Error(
+      `deleting ${denied.Key} was refused (${denied.Message}). Allow s3:DeleteObject and s3:DeleteObjectVersion, and with object lock s3:GetObjectRetention`,
+    )
+  }
+  return true
+}
+
+async function removeBatch(
+  client: S3Client,
+  Bucket: string,
+  versions: readonly ObjectVersion[],
+): Promise<readonly Denial[]> {
+  const Objects = versions.map(({ key, version }) => ({ Key: key, VersionId: version }))
+  const removeOne = (object: (typeof Objects)[number]): Promise<Denial[]> =>
+    client.send(new DeleteObjectCommand({ Bucket, ...object })).then(
+      () => [],
+      (error: unknown) => {
+        if (![400, 403].includes(statusOf(error))) throw error
+        return [{ ...object, Message: messageOf(error) }]
+      },
+    )
+  try {
+    return (
+      (await client.send(new DeleteObjectsCommand({ Bucket, Delete: { Objects, Quiet: true } }))).Errors ?? []
+    )
+  } catch (error) {
+    // Not every store deletes in batches.
+    if (![400, 403, 404, 405, 501].includes(statusOf(error))) throw error
+    const [first, ...others] = Objects
+    const denied = first ? await removeOne(first) : []
+    return denied.length > 0 ? denied : (await collect(inOrder(others, 8, removeOne))).flat()
+  }
+}
+
+/** Amazon and MinIO name the lock. SeaweedFS answers as it does to missing permissions. */
+async function isLocked(client: S3Client, Bucket: string, { Key, VersionId, Message }: Denial) {
+  if (/WORM|object lock/i.test(Message ?? '')) return true
+  const head = await client.send(new HeadObjectCommand({ Bucket, Key, VersionId }))
+  return (
+    head.ObjectLockLegalHoldStatus === 'ON' || (head.ObjectLockRetainUntilDate?.getTime() ?? 0) > Date.now()
+  )
+}

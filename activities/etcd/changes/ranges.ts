@@ -1,0 +1,95 @@
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { attempt } from '../../common/failure.ts'
+import { collect } from '../../common/in-order.ts'
+import { filesAt, type PlaceContext } from '../backup/files.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import type { Repository } from '../backup/repository.ts'
+import type { BackupPlace } from '../backup/store.ts'
+import { begunMs, chainPlaces, listChains, mayContinue, revisionOf, unbroken } from './chain.ts'
+import { byBeginning, pieceNamed, type TimeSpan, untimedNamed } from './piece.ts'
+
+/** Times that can be restored. A snapshot without later changes has one. */
+export interface RestorableRange extends TimeSpan {
+  readonly timeline: string
+}
+
+/** Finds the restorable times of all timelines by the names of the files, the earliest first. */
+export async function findRanges(
+  context: PlaceContext,
+  cluster: Cluster,
+  { backups, lineage, silent }: Repository,
+): Promise<{ readonly ranges: readonly RestorableRange[]; readonly unknown: readonly string[] }> {
+  const snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
+  const places = cluster.backup?.continuous
+    ? chainPlaces(cluster).filter(({ host }) => !silent.includes(host))
+    : []
+  const listed = await Promise.all(
+    places.map((place) => attempt(() => listSpans(context, cluster, place, snapshots))),
+  )
+  const spans = [
+    ...snapshots.map((snapshot) => ({
+      snapshot,
+      fromMs: Date.parse(snapshot.endedAt),
+      untilMs: Date.parse(snapshot.endedAt),
+    })),
+    ...listed.flatMap((one) => ('value' in one ? one.value : [])),
+  ]
+  const ranges = spans.map(({ snapshot, fromMs, untilMs }) => ({
+    timeline: lineage.timelineOf(snapshot),
+    fromMs,
+    untilMs: Math.min(untilMs, (lineage.eraOf(snapshot)?.untilMs ?? Infinity) - 1),
+  }))
+  return { ranges: joined(ranges), unknown: listed.flatMap((one) => ('why' in one ? one.why : [])) }
+}
+
+async function listSpans(
+  context: PlaceContext,
+  { name }: Cluster,
+  place: BackupPlace,
+  snapshots: readonly BackupManifest[],
+) {
+  const files = filesAt(context, name, place.host)
+  const chains = await listChains(files, place, name)
+  const spans: (TimeSpan & { readonly snapshot: BackupManifest })[] = []
+  for (const chain of chains) {
+    const own = snapshots.filter((snapshot) => chains.findLast((one) => mayContinue(one, snapshot)) === chain)
+    const names = own.length > 0 ? await collect(files.list(chain.directory)) : []
+    const pieces = names.flatMap((file) => pieceNamed(file) ?? []).toSorted(byBeginning)
+    const untimed = names.flatMap((file) => untimedNamed(file) ?? [])
+    for (const snapshot of own) {
+      const after = revisionOf(snapshot)
+      const whole = unbroken(
+        pieces.filter(({ last }) => last >= after),
+        after,
+      ).pieces
+      const untilMs = whole.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0)
+      if (untilMs < begunMs(snapshot)) continue
+      for (const span of without({ fromMs: Date.parse(snapshot.endedAt), untilMs }, untimed))
+        spans.push({ ...span, snapshot })
+    }
+  }
+  return spans
+}
+
+function without(span: TimeSpan, gaps: readonly TimeSpan[]): readonly TimeSpan[] {
+  const left: TimeSpan[] = []
+  let { fromMs } = span
+  for (const gap of gaps.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    left.push({ fromMs, untilMs: Math.min(gap.fromMs, span.untilMs) })
+    fromMs = Math.max(fromMs, gap.untilMs)
+  }
+  return [...left, { ...span, fromMs }]
+}
+
+/** Joins the ranges of a timeline that touch, and drops empty ones. Pure. */
+export function joined(ranges: readonly RestorableRange[]): readonly RestorableRange[] {
+  const all: { -readonly [Key in keyof RestorableRange]: RestorableRange[Key] }[] = []
+  for (const range of ranges
+    .filter(({ fromMs, untilMs }) => fromMs <= untilMs)
+    .toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = all.findLast(({ timeline }) => timeline === range.timeline)
+    if (last && range.fromMs <= last.untilMs) last.untilMs = Math.max(last.untilMs, range.untilMs)
+    else all.push({ ...range })
+  }
+  return all
+}

@@ -1,0 +1,21 @@
+import { z } from 'zod'
+import { count } from './answers.ts'
+
+const bytes = z.instanceof(Uint8Array).transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
+
+export const storedKey = z
+  .object({
+    key: bytes,
+    value: bytes,
+    create_revision: count,
+    mod_revision: count,
+    version: count,
+    lease: z.string(),
+  })
+  .transform(({ create_revision: createRevision, mod_revision: modRevision, ...same }) => ({
+    ...same,
+    createRevision,
+    modRevision,
+  }))
+
+export type StoredKey = z.output<typeof storedKey>

@@ -1,0 +1,67 @@
+/** A timeline of backups. All times are in UTC. */
+export interface TimelineView {
+  readonly id: string
+  readonly state: 'current' | 'earlier' | 'abandoned' | 'other' | 'unknown'
+  /** The restore that began it. */
+  readonly restore: { readonly at: string; readonly parent: string; readonly revision: number } | null
+  /** The times that can be restored, the earliest first. */
+  readonly ranges: readonly { readonly from: string; readonly until: string }[]
+}
+
+const states: Readonly<Record<TimelineView['state'], string>> = {
+  current: 'current',
+  earlier: 'replaced by a restore',
+  abandoned: 'abandoned',
+  other: 'another lineage, which is never pruned',
+  unknown: "no host tells if it is this cluster's",
+}
+
+const [width, mostRanges] = [60, 8]
+
+/** Draws the timelines of a cluster on one time axis, each with its ranges in words. Pure. */
+export function timelineLines(cluster: string, timelines: readonly TimelineView[]): readonly string[] {
+  const times = timelines
+    .flatMap(({ ranges, restore }) => [
+      ...ranges.flatMap(({ from, until }) => [from, until]),
+      ...(restore ? [restore.at] : []),
+    ])
+    .toSorted()
+  const [first, last] = [times.at(0), times.at(-1)]
+  if (first === undefined || last === undefined) return []
+  const column = (time: string) =>
+    Math.round(
+      ((width - 1) * (Date.parse(time) - Date.parse(first))) / (Date.parse(last) - Date.parse(first) || 1),
+    )
+  const bar = ({ ranges, restore }: TimelineView): string => {
+    const cells = Array.from({ length: width }, () => ' ')
+    for (const { from, until } of ranges)
+      cells.fill(from === until ? 'o' : '=', column(from), column(until) + 1)
+    // A gap shows however short it is.
+    for (const [at, { from }] of ranges.entries()) {
+      const before = ranges[at - 1]
+      if (before && before.from !== before.until)
+        cells.fill('.', Math.min(column(before.until) + 1, column(from) - 1), column(from))
+    }
+    if (restore) cells[column(restore.at)] = '+'
+    return `  |${cells.join('')}|`
+  }
+  return [
+    `Restorable times of ${cluster}: = continuous, o snapshot, . gap, + restore`,
+    `   ${first}${last.padStart(width - first.length)}`,
+    ...timelines.flatMap((timeline) => {
+      const { id, state, restore, ranges } = timeline
+      const source = restore?.parent
+        ? `${restore.parent} at revision ${restore.revision}`
+        : 'a snapshot without a manifest'
+      const hidden = ranges.length - mostRanges
+      return [
+        `${bar(timeline)} ${id}`,
+        `    ${states[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
+        ...(hidden > 0 ? [`    ${hidden} earlier ranges (--json has all)`] : []),
+        ...ranges
+          .slice(-mostRanges)
+          .map(({ from, until }) => `    ${from}${from === until ? '' : ` to ${until}`}`),
+      ]
+    }),
+  ]
+}
