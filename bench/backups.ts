@@ -1,27 +1,22 @@
-// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--members 3] [--gigabytes 0.25,8]`.
-// Without --gigabytes it measures the continuous backup: what it costs a client, and what the loss of all hosts loses.
+// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--members 3]`. By default that is the
+// continuous backup: what it costs a client, and what the loss of all hosts loses. `--gigabytes 0.25,8` measures the memory of
+// a snapshot, `--hours 48` requests and objects, and `--followers 500` what those cost a recovery.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { setPriority, tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
-import { until } from '../activities/common/until.ts'
 import { readBackups } from '../cli/files/read-backups.ts'
-import { onlyServer, startWorkerProcess } from '../cli/stack/worker-process.ts'
-import { openConnection } from '../client/connection.ts'
-import { createEtcdClient, type EtcdClient } from '../lab/etcd-client.ts'
-import { setBackup, startStore } from '../lab/object-store.ts'
-import { startProcessLab } from '../lab/process.ts'
+import type { EtcdClient } from '../lab/etcd-client.ts'
+import { setBackup } from '../lab/object-store.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
-import { provideStore } from '../lab/programs/store-programs.ts'
-import { startTemporal } from '../lab/temporal.ts'
 import { readWholeTimes } from '../worker/steps/continuous-backup.ts'
 import { loadInventory } from '../worker/inventory/inventory.ts'
 import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
+import { measureFollowers, measureRequests } from './backups-cost.ts'
+import { closers, putLast, startAll, waitFor } from './backups-world.ts'
 import { megabytes, processorMs } from './usage.ts'
 
 const { values: flags } = parseArgs({
@@ -29,17 +24,11 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string', default: '5' },
     members: { type: 'string', default: '3' },
     gigabytes: { type: 'string' },
+    hours: { type: 'string' },
+    followers: { type: 'string' },
   },
 })
 const writesPerSecond = 1000
-const { signal } = new AbortController()
-
-const waitFor = (what: string, holds: () => Promise<boolean>) =>
-  until(async () => (await holds().catch(() => false)) || undefined, {
-    timeoutMs: 300_000,
-    signal,
-    overdue: () => new Error(`Waited in vain for ${what}.`),
-  })
 
 interface Written {
   readonly revision: number
@@ -76,60 +65,9 @@ async function writeUntil(
 const quantile = (values: readonly number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? Number.NaN
 
-const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
-const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
-
-/** A process that would have a machine of its own gets only the processor time that members and client leave. */
-function putLast(pid: number): void {
-  for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
-  // A priority counts only within a session: "The autogroup feature" in sched(7).
-  const [group, own] = [`/proc/${pid}/autogroup`, '/proc/self/autogroup']
-  if (existsSync(own) && readFileSync(group, 'utf8') !== readFileSync(own, 'utf8')) writeFileSync(group, '19')
-}
-
-async function startAll(members: number) {
-  await provideStore('seaweedfs', console.error)
-  const finder = createBinaryFinder()
-  const lab = await startProcessLab({
-    directory: join(directory, 'lab'),
-    programs: await finder.etcd('3.6'),
-    members,
-    spares: 0,
-    environment: { ETCD_QUOTA_BACKEND_BYTES: String(12 * 2 ** 30) },
-  })
-  closers.push(() => lab.stop())
-  const store = await startStore('seaweedfs', { parent: directory })
-  closers.push(() => store.stop())
-  const binary = (await finder.temporal()).path
-  const temporal = await startTemporal({ binary, logFile: join(directory, 'temporal.log') })
-  closers.push(() => temporal.stop())
-  const state = join(directory, 'worker')
-  const environment = {
-    ...onlyServer(process.env, temporal.address),
-    QUORATE_HOME: directory,
-    QUORATE_STATE: state,
-  }
-  const mark = { lab: `bench-${process.pid}` }
-  const own = { directory: state, address: temporal.address, inventory: lab.inventory, mark, environment }
-  const worker = await startWorkerProcess({ ...own, say: console.error, signal })
-  closers.push(() => worker.stop())
-  const connection = await openConnection({ environment })
-  closers.push(() => connection.close())
-  const connect = () =>
-    lab.hosts.map(({ address, clientPort }) => createEtcdClient(`${address}:${clientPort}`))
-  const clients = connect()
-  closers.push(() => clients.forEach((client) => client.close()))
-  const backup = {
-    places: { offsite: await store.place('backups') },
-    recipients: [await identityToRecipient(await generateX25519Identity())],
-  }
-  const workerPid = Number(readFileSync(join(state, 'worker.pid'), 'utf8'))
-  for (const pid of [workerPid, store.server.pid, temporal.pid()]) putLast(pid ?? 0)
-  return { lab, temporal: connection.client, clients, backup, workerPid }
-}
-
 async function measureContinuous(rounds: number): Promise<void> {
-  const { lab, temporal, clients, backup, workerPid } = await startAll(Number(flags.members))
+  const { lab, temporal, clients, backup, workerPid, pids } = await startAll(Number(flags.members))
+  pids.forEach(putLast)
   const membersMs = () =>
     lab.hosts.reduce(
       (sum, { layout }) =>
@@ -229,9 +167,10 @@ async function measureMemory(sizes: readonly number[]): Promise<void> {
 }
 
 try {
-  await (flags.gigabytes
-    ? measureMemory(flags.gigabytes.split(',').map(Number))
-    : measureContinuous(Number(flags.rounds)))
+  if (flags.gigabytes) await measureMemory(flags.gigabytes.split(',').map(Number))
+  else if (flags.hours) await measureRequests(Number(flags.hours))
+  else if (flags.followers) await measureFollowers(Number(flags.followers), Number(flags.rounds))
+  else await measureContinuous(Number(flags.rounds))
 } finally {
   for (const closer of closers.toReversed()) await closer()
 }

@@ -5,7 +5,7 @@ import { collect, inOrder } from '../activities/common/in-order.ts'
 import { chainAt } from '../activities/etcd/changes/chain.ts'
 import { encodePiece, markOf } from '../activities/etcd/changes/piece.ts'
 import { setBackup, startStore } from '../lab/object-store.ts'
-import { provideStore } from '../lab/programs/store-programs.ts'
+import { provideConda } from '../lab/programs/conda-programs.ts'
 import { textOf } from '../activities/common/given.ts'
 import type { World } from './world.ts'
 
@@ -26,7 +26,7 @@ export interface StoredHour {
  * made here with the encoder of the continuous backup, because a cluster would take an hour for them.
  */
 export async function storeHour(world: World, say: (line: string) => void): Promise<StoredHour> {
-  await provideStore('seaweedfs', say)
+  await provideConda('seaweedfs', say)
   const store = await startStore('seaweedfs', { parent: world.directory })
   world.closeWith(() => store.stop())
   const offsite = await store.place(Bucket)
@@ -38,20 +38,7 @@ export async function storeHour(world: World, say: (line: string) => void): Prom
   const start = { clusterId: textOf(clusterId), startMs, from }
   const { directory } = chainAt({ host: '@offsite', directory: 'etcd' }, world.lab.cluster, start)
   const put = async (second: number): Promise<void> => {
-    const revisions = Array.from({ length: WRITES_A_SECOND }, (_, at) => {
-      const number = second * WRITES_A_SECOND + at
-      const key = Buffer.from(`changed/${number % KEYS}`).toString('base64')
-      const event: [string, string, string, number] = [key, randomBytes(1024).toString('base64'), '0', 1]
-      return {
-        revision: from + number + 1,
-        afterMs: endMs + second,
-        beforeMs: endMs + second,
-        events: [event],
-      }
-    })
-    const last = from + (second + 1) * WRITES_A_SECOND
-    const end = { last, wholeMs: endMs + second, mark: markOf(revisions.at(-1)?.events ?? []) }
-    const { name, bytes } = await encodePiece(end, { revisions, leases: {} }, undefined)
+    const { name, bytes } = await madePiece({ from, endMs, second, writes: WRITES_A_SECOND })
     await store.client.send(new PutObjectCommand({ Bucket, Key: join(directory, name), Body: bytes }))
   }
   await collect(inOrder(Array.from({ length: SECONDS }).keys(), 8, put))
@@ -62,4 +49,25 @@ export async function storeHour(world: World, say: (line: string) => void): Prom
     use,
     curl: [...signed, ...unsignedBody, `http://127.0.0.1:${store.port}/${Bucket}/${textOf(path)}`],
   }
+}
+
+/** Returns the piece of one second after a snapshot with the revision `from`. Its time is squeezed into a millisecond. */
+export function madePiece({
+  from,
+  endMs,
+  second,
+  writes,
+}: Readonly<Record<'from' | 'endMs' | 'second' | 'writes', number>>) {
+  const revisions = Array.from({ length: writes }, (_, at) => {
+    const number = second * writes + at
+    const key = Buffer.from(`changed/${number % KEYS}`).toString('base64')
+    const event: [string, string, string, number] = [key, randomBytes(1024).toString('base64'), '0', 1]
+    return { revision: from + number + 1, afterMs: endMs + second, beforeMs: endMs + second, events: [event] }
+  })
+  const end = {
+    last: from + (second + 1) * writes,
+    wholeMs: endMs + second,
+    mark: markOf(revisions.at(-1)?.events ?? []),
+  }
+  return encodePiece(end, { revisions, leases: {} }, undefined)
 }
