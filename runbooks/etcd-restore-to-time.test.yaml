@@ -84,6 +84,11 @@ tests:
     given: { backup.point: { refused: the revisions 120 to 130 are missing } }
     expect: { end: failed, message: are missing, changes: [] }
 
+  - name: a place that does not answer stops nothing if another has the state
+    given: { backup.point: { problems: [The changes in host-9 are unknown.] } }
+    decide: [approve]
+    expect: { end: done }
+
   - name: without a quorum there is nothing to stop or to count
     given: { recover.survey: { lost: true } }
     decide: [approve]

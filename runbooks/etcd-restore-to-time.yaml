@@ -57,6 +57,7 @@ checks:
           certain that it stays off and name it under acknowledgeUnreachable.
   - id: point
     uses: backup.point
+    allowProblems: true # One place that has the state is enough. The question names the others.
     with:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}

@@ -61,7 +61,12 @@ means that a place did not answer, or that something is broken.`,
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
           for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(plainLine(line))
-        if (latest) terminal.out(plainLine(`${cluster}: ${continuousText(latest)}`))
+        if (latest)
+          terminal.out(
+            plainLine(
+              `${cluster}${timelines.length > 1 ? `, timeline ${latest.timeline}` : ''}: ${continuousText(latest)}`,
+            ),
+          )
       }
       for (const problem of problems) terminal.err(plainLine(problem))
     }

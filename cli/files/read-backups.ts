@@ -58,7 +58,7 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
 }
 
 /** Those of the cluster come first, the earliest on top. */
-function timelineViews({ lineage }: Repository, ranges: readonly RestorableRange[]): TimelineView[] {
+function timelineViews({ lineage, backups }: Repository, ranges: readonly RestorableRange[]): TimelineView[] {
   const own = lineage.eras.map(({ id }) => id).toReversed()
   const timeOf = (ms: number) => new Date(ms).toISOString()
   return [...new Set([...own, ...ranges.map(({ timeline }) => timeline)])].map((id) => {
@@ -66,6 +66,11 @@ function timelineViews({ lineage }: Repository, ranges: readonly RestorableRange
     const past = lineage.history.has(id) ? 'earlier' : 'abandoned'
     return {
       id,
+      members: [
+        ...new Set(
+          backups.flatMap(({ manifest }) => (lineage.timelineOf(manifest) === id ? manifest.member : [])),
+        ),
+      ],
       state: lineage.isGuess
         ? 'unknown'
         : own.includes(id)

@@ -2,6 +2,8 @@
 export interface TimelineView {
   readonly id: string
   readonly state: 'current' | 'earlier' | 'abandoned' | 'other' | 'unknown'
+  /** The members that its snapshots were taken from. */
+  readonly members: readonly string[]
   /** The restore that began it. */
   readonly restore: { readonly at: string; readonly parent: string; readonly revision: number } | null
   /** The times that can be restored, the earliest first. */
@@ -49,13 +51,13 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
     `Restorable times of ${cluster}: = continuous, o snapshot, . gap, + restore`,
     `   ${first}${last.padStart(width - first.length)}`,
     ...timelines.flatMap((timeline) => {
-      const { id, state, restore, ranges } = timeline
+      const { id, state, members, restore, ranges } = timeline
       const source = restore?.parent
         ? `${restore.parent} at revision ${restore.revision}`
         : 'a snapshot without a manifest'
       const hidden = ranges.length - mostRanges
       return [
-        `${bar(timeline)} ${id}`,
+        `${bar(timeline)} ${id}${members.length > 0 ? ` (${members.join(', ')})` : ''}`,
         `    ${states[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
         ...(hidden > 0 ? [`    ${hidden} earlier ranges (--json has all)`] : []),
         ...ranges

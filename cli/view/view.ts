@@ -24,6 +24,9 @@ export function renderView(run: RunSnapshot, options: ViewOptions): readonly str
     ...silenceLines(run, options),
     ...endLines(run, options),
     ...recoveryView(run, options),
+    ...(run.status?.untold ?? []).flatMap(({ channel, reason }) =>
+      wrapped(`Warning: ${channel} was not notified: ${reason}`, options.columns),
+    ),
     ...(run.open ? [] : availabilityView(run, options)),
   ]
   const room =

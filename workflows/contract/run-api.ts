@@ -16,6 +16,7 @@ import type {
   Approval,
   Covered,
   GateCall,
+  NoticeResult,
   OverrideUsed,
   RunIdentity,
   RunState,
@@ -141,6 +142,8 @@ export interface RunStatus {
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   readonly cancelRequested: boolean
+  /** The channels that a notice about a question or the end has not reached, with the last reason of each. */
+  readonly untold?: NoticeResult['failed']
   readonly decisions?: Offered
   /** The members, as the last step that read them saw them. */
   readonly sight?: ClusterStatus

@@ -11,7 +11,7 @@ import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { oneLine, shortened } from '../../dsl/util/text.ts'
 import type { Announcing, NotifyRequest } from '../contract/notices.ts'
-import type { Waiting } from '../contract/ports.ts'
+import type { NoticeResult, Waiting } from '../contract/ports.ts'
 import type { RunResult } from '../contract/run-api.ts'
 import { phaseWords } from '../decisions/offers.ts'
 import { questionText, waitedFor } from '../interpreter/question-text.ts'
@@ -34,7 +34,9 @@ async function announce(
 ): Promise<void> {
   const request: NotifyRequest = { run: session.identity, text: shortened(text, 4000), ...others }
   try {
-    await scheduleActivity('quorate.notify', [request], { ...notifying, summary: rowText(summary) })
+    const options = { ...notifying, summary: rowText(summary) }
+    const { failed } = await scheduleActivity<NoticeResult>('quorate.notify', [request], options)
+    for (const { channel, reason } of failed) session.untold.set(channel, reason)
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
   }

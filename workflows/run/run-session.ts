@@ -83,6 +83,8 @@ export class RunSession implements Decidable {
   #outputs: readonly string[] | undefined
   /** The number of questions whose notices are not all sent. */
   announcing = 0
+  /** The reason for each channel that has missed a notice. */
+  readonly untold = new Map<string, string>()
   cancelRequested = false
   state = (): RunState => nothingYet
   /** The steps of the view, never folded. */
@@ -343,6 +345,9 @@ export class RunSession implements Decidable {
       ...(this.#pause ? { paused: this.#pause } : {}),
       ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
       cancelRequested: this.cancelRequested,
+      ...(this.untold.size > 0 && {
+        untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),
+      }),
       decisions: offered(this),
       ...(this.#clusterStatus ? { sight: this.#clusterStatus } : {}),
       ...(this.#availability ? { availability: this.#availability } : {}),

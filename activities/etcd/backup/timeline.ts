@@ -137,6 +137,6 @@ export function ownershipWarning(
   if (ownership === 'other')
     return `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has the cluster ID ${clusterId}, and no recorded restore connects that to ${cluster}.`
   return ownership === 'unknown'
-    ? `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has the cluster ID ${clusterId}. Several clusters have stored backups as ${cluster}, and no host tells which this one is.`
+    ? `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has the cluster ID ${clusterId}. Several clusters have stored backups as ${cluster}, and no host tells which this one is. \`quorate backups ${cluster}\` shows them, and etcd-restore-to-time takes another as its input timeline.`
     : ''
 }

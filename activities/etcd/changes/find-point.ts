@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { parseDuration } from '../../../dsl/util/duration.ts'
 import { parseMoment } from '../../../dsl/util/moment.ts'
+import { listed, suggest } from '../../../dsl/util/near.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { attempt, InputError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -97,6 +98,18 @@ export async function requirePoint(
 ): Promise<FoundPoint> {
   const { target } = wanted
   const found = await readRepository(context, cluster)
+  const known = new Set(found.backups.map(({ manifest }) => found.lineage.timelineOf(manifest)))
+  if (wanted.timeline !== '' && !known.has(wanted.timeline) && !found.lineage.record(wanted.timeline))
+    throw new RefusedError(
+      [
+        `No backup of ${cluster.name} has the timeline ${JSON.stringify(wanted.timeline)}.`,
+        suggest(wanted.timeline, [...known]),
+        ...found.unknown,
+      ]
+        .filter(Boolean)
+        .join(' '),
+      { code: 'no-backup' },
+    )
   const [silent, passed] = [[...found.silent], [...found.unknown]]
   for (const [timeline, lastRevision] of timelinesFor(found, wanted)) {
     const within = { ...target, revision: Math.min(target.revision, lastRevision) }
@@ -123,7 +136,9 @@ export async function requirePoint(
       })
     }
   }
-  const what = `${cluster.name} has no sound backup${target === latest ? '' : ' from before that'}${wanted.timeline && ` in the timeline ${wanted.timeline}`}.`
+  const [live] = timelinesFor(found, wanted)
+  const where = live && known.size > 1 ? ` in the timeline ${live[0]}` : ''
+  const what = `${cluster.name} has no sound backup${target === latest ? '' : ' from before that'}${where}.`
   const more = await describeAlternatives(context, cluster, found, wanted)
   throw new RefusedError([what, more, ...passed].filter(Boolean).join(' '), { code: 'no-backup' })
 }
@@ -214,13 +229,18 @@ async function describeAlternatives(
       ? [before, after].filter(Number.isFinite).map((ms) => new Date(ms).toISOString())
       : []
   const all = new Set(ranges.map((range) => range.timeline))
+  const undone =
+    timeline === '' && target.revision < Infinity ? found.lineage.eras.slice(1).map(({ id }) => id) : []
   const others = [...all].filter((id) => !isOwn(id) && id !== timeline).slice(0, 10)
   return [
     times.length > 0 &&
       `The nearest restorable ${times.length > 1 ? 'times are' : 'time is'} ${times.join(' and ')}.`,
+    undone.length > 0 &&
+      `A restore has undone later revisions of the timelines ${listed(undone, 10)}. To use those, give the ID as timeline.`,
     others.length > 0 &&
+      usable.length === 0 &&
       `The backups with the cluster ID ${others.join(', ')} may belong to another cluster of this name. To use one, give that ID as timeline.`,
-    (all.size > 1 || all.size > others.length) && `\`quorate backups ${cluster.name}\` shows all timelines.`,
+    all.size > 0 && `\`quorate backups ${cluster.name}\` shows all timelines.`,
   ]
     .filter(Boolean)
     .join(' ')

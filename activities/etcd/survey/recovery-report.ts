@@ -35,7 +35,8 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const { lost: verdict, recoverable, why, voters } = seen.quorum
   const hosts = seen.hosts.map(hostViewOf)
   const found = { ...kept, hosts }
-  const clusterId = commonClusterId(seen.hosts, kept.lineage[0]) || (kept.lineage[0] ?? '')
+  const [ofBackups = ''] = kept.newestBackup.ownership === 'unknown' ? [] : kept.lineage
+  const clusterId = commonClusterId(seen.hosts, ofBackups) || ofBackups
   const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
   const knownRevision = Math.max(
     0,
@@ -200,13 +201,12 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Found, known: 
   const since = point?.wholeUntil
     ? `The writes after revision ${revision}. With the continuous backup, the data is whole up to ${point.wholeUntil}`
     : `The writes after revision ${revision}, taken at ${takenAt}`
-  const loss =
-    newest.clusterId === known.clusterId
-      ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
-      : lossOf(
-          0,
-          `The backup belongs to cluster ${newest.clusterId}, and the data directories to ${known.clusterId}.`,
-        )
+  const loss = [newest.clusterId, ''].includes(known.clusterId)
+    ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
+    : lossOf(
+        0,
+        `The backup belongs to cluster ${newest.clusterId}, and the data directories to ${known.clusterId}.`,
+      )
   const loses = [
     `${since}.`,
     lossText(loss, `revisions up to the highest known one (${known.revision})`),

@@ -49,7 +49,9 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     )
     expect(await sh('h4', `stat -c %a ${textOf(path)} ${store}`)).toBe('600\n700\n')
     for (const member of ['h1', 'h2', 'h3'])
-      expect(await sh(member, 'find /var/lib/quorate/backups -type f 2>/dev/null | wc -l')).toBe('0\n')
+      expect(
+        await sh(member, 'find /var/lib/quorate/backups -type f ! -name "*.timeline" 2>/dev/null | wc -l'),
+      ).toBe('0\n')
   }, 120_000)
 
   test('a drill restores the backup on a spare and removes its files there', async () => {
@@ -122,7 +124,9 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     const { source, outputs } = result
     expect(world.lab.members[textOf(outputs['from'])]).not.toBe(source)
     for (const host of hosts)
-      expect(await sh(host, 'find /var/lib/quorate/backups -type f 2>/dev/null | wc -l')).toBe('0\n')
+      expect(
+        await sh(host, 'find /var/lib/quorate/backups -type f ! -name "*.timeline" 2>/dev/null | wc -l'),
+      ).toBe('0\n')
     await world.lab.startEtcd(source)
     await untilSound(world, 3)
     const { outputs: drilled } = await (await run('etcd-backup-drill', { host: 'h5' })).result()
