@@ -29,6 +29,8 @@ async function main(): Promise<void> {
     throw new Error(`--port ${values.port} is not a port`)
   const maxSessions = Number(values['max-sessions'])
   const host = await startLabHost({ dir: resolve(dir), port, address, user, lab, shell, maxSessions })
+  // As with sshd, an error in one connection does not end the server.
+  process.on('uncaughtException', (error) => process.stderr.write(`lab host: ${error.stack}\n`))
   process.on('SIGUSR2', () => process.stdout.write(`cut ${host.dropConnections()} connections\n`))
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => end(host))

@@ -44,7 +44,7 @@ steps:
       path: ${{ steps.point.path }}
       keys: '${{ steps.fetched.backups.size() > 0 ? steps.fetched.backups[0].keys : -1 }}'
       refusesLogin: false
-      problems: ${{ [""].take(0) }}
+      problems: ${{ steps.point.problems }}
       notCompared: ${{ [""].take(0) }}
   - id: later
     if: steps.point.changesPath != ""
@@ -60,7 +60,7 @@ steps:
           path: ${{ steps.applied.path }}
           keys: ${{ steps.applied.keys }}
           refusesLogin: ${{ steps.applied.refusesLogin }}
-          problems: ${{ steps.applied.point.problems.filter(p, !(p in steps.point.problems)) + steps.applied.problems }}
+          problems: ${{ steps.applied.point.problems + steps.applied.problems }}
           notCompared: ${{ steps.applied.notCompared }}
 outputs:
   host: ${{ vars.host }}
@@ -68,5 +68,5 @@ outputs:
   keys: ${{ vars.keys }}
   point: ${{ steps.point }}
   refusesLogin: ${{ vars.refusesLogin }}
-  problems: ${{ steps.point.problems + vars.problems }}
+  problems: ${{ vars.problems }}
   notCompared: ${{ vars.notCompared }}

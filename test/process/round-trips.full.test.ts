@@ -28,7 +28,8 @@ test('only the first of many questions to a host opens sessions', async () => {
 test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
-  ['etcd.backup', {}, 5, 5],
+  // Each member's host is asked for its timelines at the same time, and gets the first one.
+  ['etcd.backup', {}, 8, 9],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 15, 9],
   ['service.restart', { host: 'h1' }, 8, 2],
   ['service.stop', { host: 'h1' }, 16, 2],

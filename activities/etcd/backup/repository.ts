@@ -6,7 +6,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { filesAt, pathIn, type PlaceContext } from './files.ts'
 import { type BackupPlace, backupPlaces, type Backups, findBackups, ownDirectory } from './store.ts'
-import { guessLineage, Lineage, type Timeline, timelineFile } from './timeline.ts'
+import { guessLineage, Lineage, type TimelineRecord, timelineFile } from './timeline.ts'
 
 /** All that the destinations and the hosts have under a cluster's name, and which of it is the cluster's. */
 export interface Repository extends Backups {
@@ -68,7 +68,11 @@ function agreed(ids: readonly (string | undefined)[]): string {
   return known.find((id) => 2 * known.filter((other) => other === id).length > known.length) ?? ''
 }
 
-export const writeTimeline = (context: PlaceContext, { host, directory }: BackupPlace, timeline: Timeline) =>
+export const writeTimeline = (
+  context: PlaceContext,
+  { host, directory }: BackupPlace,
+  timeline: TimelineRecord,
+) =>
   filesAt(context, timeline.cluster, host).put(
     pathIn(directory, timelineFile(timeline)),
     Buffer.from(`${JSON.stringify(timeline, undefined, 2)}\n`),
@@ -78,7 +82,7 @@ export const writeTimeline = (context: PlaceContext, { host, directory }: Backup
 export async function copyTimelines(
   context: PlaceContext,
   place: BackupPlace,
-  timelines: readonly Timeline[],
+  timelines: readonly TimelineRecord[],
   found: Pick<Backups, 'timelines'>,
 ): Promise<void> {
   const there = found.timelines.filter(

@@ -11,7 +11,7 @@ import { sendFile, type Sending, type SentFile, uploadFile } from './send-file.t
 import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
 import { type Backup, type BackupPlace, findBackups, ownDirectory } from './store.ts'
-import { Lineage, type Timeline } from './timeline.ts'
+import { Lineage, type TimelineRecord } from './timeline.ts'
 
 export interface Storing {
   /** The host that has the snapshot. */
@@ -84,7 +84,10 @@ export async function storeCopies(
 }
 
 /** Returns the records of a cluster's lineage. It begins here if no restore is recorded. */
-function timelinesOf(records: readonly Timeline[], { cluster, clusterId, takenAt, run }: Storing['facts']) {
+function timelinesOf(
+  records: readonly TimelineRecord[],
+  { cluster, clusterId, takenAt, run }: Storing['facts'],
+) {
   const lineage = new Lineage(records, clusterId)
   const own = lineage.eras.flatMap(({ id }) => lineage.record(id) ?? [])
   const first = {

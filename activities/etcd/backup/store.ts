@@ -17,7 +17,7 @@ import {
 import { digestOfFile } from './send-file.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
-import { type Timeline, timelineFile, timelineRecord } from './timeline.ts'
+import { type TimelineRecord, timelineFile, timelineRecord } from './timeline.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 
 /** A directory that may hold backups of a cluster. */
@@ -39,7 +39,7 @@ export interface Backup {
 export interface Backups {
   /** Sorted newest first. */
   readonly backups: readonly Backup[]
-  readonly timelines: readonly (BackupPlace & { readonly timeline: Timeline })[]
+  readonly timelines: readonly (BackupPlace & { readonly timeline: TimelineRecord })[]
   /** One sentence for each directory or manifest that could not be read. */
   readonly unknown: readonly string[]
   /** The hosts and buckets with a directory that could not be read. */

@@ -4,7 +4,7 @@ import { seed } from '../../../test/support/breadth.ts'
 import { type BackupManifest, manifest as manifestSchema } from './manifest.ts'
 import { prunable } from './prune.ts'
 import type { Backup } from './store.ts'
-import { clusterIdOf, guessLineage, Lineage, type Timeline } from './timeline.ts'
+import { clusterIdOf, guessLineage, Lineage, type TimelineRecord } from './timeline.ts'
 
 const restore = (
   id: string,
@@ -12,7 +12,7 @@ const restore = (
   replaces: string,
   parent: string,
   revision: number,
-): Timeline => ({
+): TimelineRecord => ({
   quorate: 'timeline/1',
   cluster: 'demo',
   origin: 'restore',
@@ -34,7 +34,7 @@ const takenBack = [...undone, restore('c', 200, 'b', 'a', 30)]
 const sameId = [restore('a-100', 100, 'a', 'a', 20)]
 const copied = [restore('b', 100, '', 'a', 20)]
 
-test.each<[string, Timeline[], string, BackupManifest, string, boolean]>([
+test.each<[string, TimelineRecord[], string, BackupManifest, string, boolean]>([
   ['a released backup of this cluster ID', [], 'a', taken('a', 10, 5), 'own', true],
   ['a released backup of another', [], 'b', taken('a', 10, 5), 'other', false],
   ['before the branch', undone, 'b', taken('a', 10, 20), 'own', true],
@@ -88,7 +88,7 @@ test("whatever two clusters restore from, none prunes the other's backups, and a
   const event = fc.record({ by: fc.constantFrom(0, 1), from: fc.option(fc.nat()), onNewHosts: fc.boolean() })
   fc.assert(
     fc.property(fc.array(event, { maxLength: 30 }), (events) => {
-      const [ids, records] = [['a', 'b'], [] as Timeline[]]
+      const [ids, records] = [['a', 'b'], [] as TimelineRecord[]]
       const backups: { by: number; backup: Backup }[] = []
       for (const [at, { by, from, onNewHosts }] of events.entries()) {
         const source = from === null ? undefined : backups[from % backups.length]?.backup.manifest

@@ -21,9 +21,9 @@ export const timelineRecord = z.object({
   run: z.string(),
 })
 
-export type Timeline = z.output<typeof timelineRecord>
+export type TimelineRecord = z.output<typeof timelineRecord>
 
-export const timelineFile = ({ cluster, id, origin }: Timeline): string =>
+export const timelineFile = ({ cluster, id, origin }: TimelineRecord): string =>
   `${plainName(cluster)}-${id}-${origin}.timeline`
 
 /** The time in which a timeline was the cluster's. */
@@ -52,10 +52,10 @@ export class Lineage {
   /** The timelines of the present data with the last revision of each, the present one first. */
   readonly history: ReadonlyMap<string, number>
   readonly isGuess: boolean
-  readonly #records: ReadonlyMap<string, Timeline>
+  readonly #records: ReadonlyMap<string, TimelineRecord>
 
   /** `clusterId` is that of the cluster now, or when it was last seen. */
-  constructor(records: readonly Timeline[], clusterId: string, isGuess = false) {
+  constructor(records: readonly TimelineRecord[], clusterId: string, isGuess = false) {
     // A backup records a first timeline if the hosts with the record of the restore are gone.
     const sorted = records.toSorted((a, b) => Number(a.origin === 'restore') - Number(b.origin === 'restore'))
     this.#records = new Map(sorted.map((record) => [record.id, record]))
@@ -85,7 +85,7 @@ export class Lineage {
     this.history = history
   }
 
-  record(id: string): Timeline | undefined {
+  record(id: string): TimelineRecord | undefined {
     return this.#records.get(id)
   }
 
@@ -118,7 +118,7 @@ export class Lineage {
 export const clusterIdOf = (timeline: string): string => timeline.replace(/-.*/, '')
 
 /** Returns the lineage with the latest backup or restore, for a cluster of which no host tells anything. Pure. */
-export function guessLineage(records: readonly Timeline[], backups: readonly Dated[]): Lineage {
+export function guessLineage(records: readonly TimelineRecord[], backups: readonly Dated[]): Lineage {
   const [latest] = [
     ...records.map(({ clusterId, beganMs }) => ({ clusterId, ms: beganMs })),
     ...backups.map(({ clusterId, takenAt }) => ({ clusterId, ms: Date.parse(takenAt) })),

@@ -81,8 +81,8 @@ async function findByReads(keyspace: Keyspace, range: KeyRange, now: number): Pr
     return false
   }
   const oldest = 1 + (await findLast(0, now, async (revision) => !(await hasRevision(keyspace, revision))))
-  for (let [later, step] = [now, watchedRevisions]; later > oldest; step = Math.ceil(step * 1.5)) {
-    const earlier = Math.max(oldest, later - step)
+  for (let later = now; later > oldest;) {
+    const earlier = Math.max(oldest, later - Math.max(watchedRevisions, Math.ceil((now - later) / 10)))
     if (await hasDeleted(earlier)) return findLast(earlier, later, hasDeleted)
     later = earlier
   }

@@ -5,7 +5,7 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { ownDirectory } from '../backup/store.ts'
-import { clusterIdOf, type Timeline, timelineFile, timelineRecord } from '../backup/timeline.ts'
+import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '../backup/timeline.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 
@@ -35,7 +35,7 @@ export const timelineBegin = defineAction({
     branch: { replaces: 'c1a5', parent: 'c1a5', revision: 1200 },
   },
   run: async ({ cluster, hosts, branch }, context) => {
-    const write = async (name: string, timeline: Timeline): Promise<string> => {
+    const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
       const host = context.host(name)
       const argv = ['sh', '-c', writeScript, 'timeline', ownDirectory(host), timelineFile(timeline)]
       const stdin = JSON.stringify(timeline)
