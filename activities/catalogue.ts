@@ -93,6 +93,7 @@ import {
 } from './etcd/service/actions.ts'
 import { serviceJoin } from './etcd/service/join.ts'
 import { serviceRestart } from './etcd/service/restart.ts'
+import { backupTimelines } from './etcd/changes/timelines.ts'
 
 const all: readonly Action[] = [
   clusterInspect,
@@ -135,6 +136,7 @@ const all: readonly Action[] = [
   backupPrune,
   backupDrill,
   backupPoint,
+  backupTimelines,
   timelineBegin,
   timelineCancel,
   changesApply,

@@ -78,12 +78,12 @@ test('runs are listed, the newest first, and by what is asked', async () => {
 test('a run is shown by its key, its id or a part of it, a line an event', async () => {
   const { out } = await audit('show', 'key-1')
   expect(out).toContain('anna (unverified) started etcd-recover on prod: two disks died')
-  expect(linesOf(out).at(-1)).toMatch(/the run ended: done/)
+  expect(out).toMatch(/the run ended: done.*: done after .*More: quorate audit report/s)
   expect((await audit('show', 'recover-key-1')).out).toBe(out)
   const all = linesOf((await audit('show', 'key-1', '--all')).out)
   expect(all.length).toBeGreaterThan(linesOf(out).length)
   const events = linesOf((await audit('show', 'key-1', '--json')).out).map((line) => JSON.parse(line))
-  expect(events.map(({ seq }) => seq)).toEqual(all.map((_, index) => index + 1))
+  expect(events.map(({ seq }) => seq)).toEqual(all.slice(0, all.indexOf('')).map((_, index) => index + 1))
   expect(await audit('show', 'recover')).toEqual({
     code: 2,
     out: '"recover" matches several runs: etcd-recover-key-3, etcd-recover-key-2, etcd-recover-key-1. Write more of the ID.',

@@ -13,8 +13,10 @@ export async function connectTo(
 ): Promise<TemporalConnection> {
   // The Temporal client takes long to load, so it is loaded only for commands that need it.
   const { openConnection } = await import('../client/connection.ts')
+  const consoleUrl = setting(environment, 'QUORATE_CONSOLE_URL') ?? up?.consoleUrl
   return openConnection({
     environment,
+    consoleUrl: consoleUrl && pageUrl(consoleUrl.trim()),
     identity: loginName(environment),
     keys: () => ({ ...keysOf(environment), owner }),
     ...uiOf(environment, up),

@@ -42,6 +42,9 @@ export interface Up {
   readonly actions?: string
   /** The pages of its record. */
   readonly recordUrl?: string
+  readonly consoleUrl?: string
+  /** The same with its token. */
+  readonly consoleLogin?: string
   readonly chat?: UpChat
   /** All clusters except that of `next`. */
   readonly others?: readonly string[]

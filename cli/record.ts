@@ -6,7 +6,7 @@ import type { SealKey } from '../audit/verify/seal-key.ts'
 import type { VerifyOptions } from '../audit/verify/verify.ts'
 import { type FlagSpec, type Invocation, NoRecord, NotOnRecord, UsageError } from './command.ts'
 import { exitCodes } from './exit-codes.ts'
-import { stateDirectory } from './home.ts'
+import { stateDirectory, homeDirectory } from './home.ts'
 import { setting } from './setting.ts'
 import { plainLine, type Terminal } from './view/terminal.ts'
 
@@ -25,7 +25,7 @@ export type RecordChoice = Pick<Invocation, 'environment'> & Partial<Pick<Invoca
 /** True if a record is named, or the local worker has one. */
 export const hasRecord = ({ flags, environment }: RecordChoice): boolean =>
   (flags?.text('record') ?? setting(environment, 'QUORATE_AUDIT')) !== undefined ||
-  existsSync(recordPlace(undefined, environment))
+  existsSync(recordPlace(undefined, environment, false))
 
 /** Opens the record for one command. It is read-only unless `write` is set. */
 export async function withRecord<Answer>(
@@ -50,10 +50,18 @@ export async function withRecord<Answer>(
 const isDatabase = (place: string): boolean => /^postgres(ql)?:/.test(place)
 
 /** Returns the file or the database of the record: `--record`, `$QUORATE_AUDIT`, else that of the local worker. */
-function recordPlace(given: string | undefined, environment: NodeJS.ProcessEnv): string {
+function recordPlace(given: string | undefined, environment: NodeJS.ProcessEnv, mayBeOfLab = true): string {
   const named = given ?? setting(environment, 'QUORATE_AUDIT')
   if (named !== undefined) return isDatabase(named) ? named : resolve(named)
-  return join(localRecord(environment), 'record.db')
+  const own = join(localRecord(environment), 'record.db')
+  // The record of a lab stays after `quorate down`.
+  const ofLab = join(homeDirectory(environment), 'up', 'audit', 'record.db')
+  return mayBeOfLab &&
+    !existsSync(own) &&
+    setting(environment, 'QUORATE_STATE') === undefined &&
+    existsSync(ofLab)
+    ? ofLab
+    : own
 }
 
 /** Returns the directory of the record and the key of the local worker. */

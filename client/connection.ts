@@ -24,6 +24,7 @@ export interface TemporalConnection {
   readonly keys?: () => ConnectionKeys
   /** Links into the Temporal UI, if its address is known. */
   readonly ui?: UiLinks
+  readonly consoleUrl?: string
   /** Sends a request with a timeout. Throws `Unreachable` when nobody answers. */
   ask<Answer>(request: () => Promise<Answer>, timeoutMs?: number): Promise<Answer>
   close(): Promise<void>
@@ -52,6 +53,8 @@ export interface ConnectOptions {
   readonly fallbackNamespace?: string
   /** The address of the Temporal UI. The default is known for Temporal Cloud only. */
   readonly uiUrl?: string
+  /** The address of the console, for links. */
+  readonly consoleUrl?: string | undefined
   readonly environment: NodeJS.ProcessEnv
   /** The sender's name in Temporal's history. The default is the process and its machine. */
   readonly identity?: string
@@ -84,6 +87,7 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
     taskQueue,
     client,
     ...(options.keys && { keys: options.keys }),
+    ...(options.consoleUrl !== undefined && { consoleUrl: options.consoleUrl }),
     ...(uiUrl === undefined ? {} : { ui: uiLinks({ base: uiUrl, namespace, taskQueue }) }),
     async ask(request, timeoutMs = ANSWER_TIMEOUT_MS) {
       try {

@@ -19,17 +19,27 @@ export interface PlanOptions {
  * Lets a worker make a plan, because only workers reach the hosts, and waits for it. Throws `Rejected` for invalid inputs and
  * `Unreachable` when there is no worker.
  */
-export async function planRun(
+export async function planRun(connection: TemporalConnection, options: PlanOptions): Promise<Plan> {
+  const handle = await startPlan(connection, options)
+  try {
+    return await handle.result()
+  } catch (error) {
+    throw explained(error)
+  }
+}
+
+/** Begins a plan, and does not wait for it. */
+export async function startPlan(
   connection: TemporalConnection,
   { runbook, inputs, cluster, by }: PlanOptions,
-): Promise<Plan> {
+) {
   await requireWorker(connection)
   const type: PlanWorkflow = 'quoratePlan'
   const request: PlanRequest = { runbook, inputs }
   const id = newRunId(`plan-${runbook}`, cluster)
   const memo: RunMemo = { by, ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }) }
-  const handle = await connection.ask(() =>
-    connection.client.workflow.start(type, {
+  return connection.ask(() =>
+    connection.client.workflow.start<(request: PlanRequest) => Promise<Plan>>(type, {
       taskQueue: connection.taskQueue,
       workflowId: id,
       args: [request],
@@ -39,11 +49,6 @@ export async function planRun(
       workflowExecutionTimeout: '15m',
     }),
   )
-  try {
-    return await handle.result()
-  } catch (error) {
-    throw explained(error)
-  }
 }
 
 /** Returns the plan with this ID, or undefined when the ID belongs to a run. Throws `Rejected` while the plan is being made. */

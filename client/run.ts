@@ -4,7 +4,7 @@ import type { WorkflowExecutionDescription, WorkflowExecutionInfo } from '@tempo
 import { type Availability, availabilityIn } from '../views/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
 import type { Recovery } from '../views/recovery.ts'
-import { withoutHelpers } from '../views/pages/run-page.ts'
+import { withoutHelpers, consolePage } from '../views/pages/run-page.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf } from '../dsl/util/json.ts'
@@ -12,10 +12,10 @@ import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import type { TemporalConnection } from './connection.ts'
 import { isNotFound, NoSuchRun } from './errors.ts'
-import { phaseWords } from './phase-words.ts'
 import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
 import { type RunEnding, readEnding } from './run-ending.ts'
+import { phaseLooks } from '../views/run/run.ts'
 
 /** A run in a list. The server knows all of it without a worker. */
 export interface RunSummary {
@@ -34,10 +34,12 @@ export interface RunSummary {
   readonly cluster?: string
   /** The label of the lock, for a run without a cluster. */
   readonly lock?: string
-  /** The first incident of the fault that the run belongs to. */
+  /** The incident that the run belongs to. */
   readonly thread?: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly link?: string
+  /** The same in the console. */
+  readonly consoleLink?: string
 }
 
 /** The full state of a run. */
@@ -145,11 +147,15 @@ export async function describeRun(
     ...(answer === 'busy' && { busy: true }),
     ...(recovery !== undefined && { recovery }),
     ...(connection.ui !== undefined && { link: connection.ui.run(id) }),
+    ...(connection.consoleUrl !== undefined && {
+      consoleLink: consolePage(connection.consoleUrl, 'live', id),
+    }),
     ...(status !== undefined && {
       status: asItEnded(status, summary),
       phase: status.view.phase,
-      by: status.by,
     }),
+    // A run that was not loaded knows no requester.
+    ...(status?.by && { by: status.by }),
     ...(status?.run.cluster !== undefined && { cluster: status.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
     ...clusterOf(description, status),
@@ -284,7 +290,7 @@ const phases: Readonly<Record<string, RunPhase>> = {
 
 const phaseNamed = (name = ''): RunPhase | undefined =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its keys are the phases
-  Object.hasOwn(phaseWords, name) ? (name as RunPhase) : undefined
+  Object.hasOwn(phaseLooks, name) ? (name as RunPhase) : undefined
 
 function progressOf({ raw }: WorkflowExecutionDescription): readonly ActionProgress[] {
   const ofSteps = (raw.pendingActivities ?? []).filter(

@@ -4,9 +4,9 @@ import type { RunMemo } from '../workflows/contract/run-api.ts'
 import { defaultTaskQueue, proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { scheduleRequester } from '../dsl/policy/signed.ts'
 import { Rejected } from './errors.ts'
-import { stateWords } from './phase-words.ts'
 import { summarizeRun } from './run.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import { stateWords } from '../views/run/run.ts'
 
 /** The times at which runs start. At least one field is set. */
 export interface ScheduleTimes {

@@ -13,18 +13,23 @@ export interface SigningKey {
   readonly sign: (statement: SignedStatement, atMs?: number) => Signature
 }
 
-/** Opens the key in a PEM file, readable by its owner only. The first call creates it. Throws `Rejected`. */
-export function openSigningKey(path: string, signer: string): SigningKey {
+/**
+ * Opens the key in a PEM file, readable by its owner only. The first call creates it. Its signatures vouch for
+ * `roles`. Throws `Rejected`.
+ */
+export function openSigningKey(path: string, signer: string, roles?: readonly string[]): SigningKey {
   const key = keyIn(path)
   const { x = '' } = createPublicKey(key).export({ format: 'jwk' })
   return {
     signer,
     publicKey: `ed25519:${Buffer.from(x, 'base64url').toString('base64')}`,
-    sign: (statement, atMs = Date.now()) => ({
-      signer,
-      atMs,
-      value: sign(null, Buffer.from(signedText(statement, { signer, atMs })), key).toString('base64'),
-    }),
+    sign(statement, atMs = Date.now()) {
+      const signed = { signer, atMs, ...(roles && { roles }) }
+      return {
+        ...signed,
+        value: sign(null, Buffer.from(signedText(statement, signed)), key).toString('base64'),
+      }
+    },
   }
 }
 

@@ -26,6 +26,13 @@ export async function runTest(
   program: Program,
   complete: CompleteOutput,
 ): Promise<TestResult> {
+  const run = await playTest(file, test, program, complete)
+  const misses = judge(file, { ...test, expect: renamerFor(program).expect(test.expect) }, program, run)
+  const hint = misses.length === 0 ? undefined : missingFieldHint(run)
+  return { name: test.name, misses, ...(hint !== undefined && { hint }) }
+}
+
+export function playTest(file: TestFile, test: Test, program: Program, complete: CompleteOutput) {
   const renamed = renamerFor(program)
   const script = {
     inputs: { ...file.inputs, ...test.inputs },
@@ -34,10 +41,7 @@ export async function runTest(
     decide: test.decide.map(renamed.decision).map(decisionOf),
     startMs: parseMoment(test.startsAt ?? file.startsAt ?? defaultStart),
   }
-  const run = await play(program, script, complete)
-  const misses = judge(file, { ...test, expect: renamed.expect(test.expect) }, program, run)
-  const hint = misses.length === 0 ? undefined : missingFieldHint(run)
-  return { name: test.name, misses, ...(hint !== undefined && { hint }) }
+  return play(program, script, complete)
 }
 
 function decisionOf(item: unknown): ScriptedDecision {

@@ -1,13 +1,12 @@
 import { poll } from '../dsl/expression/poll.ts'
 import { isSamePerson } from '../dsl/policy/person.ts'
 import { reminderPauseMs } from '../dsl/policy/reminders.ts'
-import { checkAnswer } from '../dsl/program/answer.ts'
+import { checkAnswer } from '../dsl/program/check-answer.ts'
 import { isReturns, schemaOfReturns, withOptionalFields } from '../dsl/program/returned.ts'
 import type { Json } from '../dsl/program/program.ts'
 import type { Values } from '../dsl/util/json.ts'
 import { expired, together } from '../workflows/interpreter/approval.ts'
 import { RunCancelled, StepFailure } from '../workflows/interpreter/failure.ts'
-import { questionText } from '../workflows/interpreter/question-text.ts'
 import type {
   ActionCall,
   Decision,
@@ -21,6 +20,7 @@ import type {
 import type { Answers } from './answers.ts'
 import { matchesStep } from './step-names.ts'
 import { isDecision } from './test-schema.ts'
+import { noticeText } from '../views/run/question.ts'
 
 /** A decision of the test, for a run that waits. */
 export interface ScriptedDecision {
@@ -157,7 +157,7 @@ export class ScriptedPorts implements Ports {
     for (let number = 1, dueMs = 0; number <= MOST_REMINDERS; number++) {
       dueMs += reminderPauseMs(remindMs, number, remindMs)
       if (dueMs > waitedMs || dueMs >= expiresAfterMs) return
-      const text = `Reminder: the run ${questionText(waiting, dueMs)}`
+      const text = `Reminder: the run ${noticeText(waiting, dueMs)}`
       if (dueMs > fromMs) this.notices.push({ step: failure.step, summary: failure.summary, text })
     }
   }

@@ -11,7 +11,7 @@ description: |
   address, it needs a restart, and the run asks for approval.
 inputs:
   cluster: { type: cluster, description: The cluster to grow }
-  hosts: { type: list, min: 1, description: "The hosts for the new members, from the cluster's spares" }
+  hosts: { type: list, pick: host, min: 1, description: "The hosts for the new members, from the cluster's spares" }
   names: { type: list, default: [], description: 'Their names, in that order. Default: the existing names, continued' }
   even: { type: boolean, default: false, description: Let the cluster end with an even number of voters }
   ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
@@ -61,6 +61,9 @@ steps:
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
+      brief: |
+        Proposed: grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters.
+        No data is lost. etcd-shrink removes members again.
       message: |
         Grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
 

@@ -10,7 +10,13 @@ description: |
   the inventory that are missing there.
 inputs:
   cluster: { type: cluster, description: The cluster with the unfinished members }
-  member: { type: string, default: '', description: 'Its name or ID, as etcd-inspect shows. Default: all unfinished' }
+  member:
+    {
+      type: string,
+      pick: member,
+      default: '',
+      description: 'Its name or ID, as etcd-inspect shows. Default: all unfinished',
+    }
   drop: { type: boolean, default: false, description: Remove learners instead of promoting them }
   patience: { type: duration, default: 2m, min: 1s, description: How long a learner may make no progress }
 with:

@@ -13,6 +13,7 @@ description: |
 inputs:
   cluster: { type: cluster, description: The cluster to check }
   hash: { type: boolean, default: true, description: 'Compare the keys of all members too, which reads each database' }
+  backups: { type: boolean, default: false, description: 'Also find the restorable times, which the console draws' }
 cluster: ${{ inputs.cluster }}
 
 steps:
@@ -21,6 +22,8 @@ steps:
     with:
       hash: ${{ inputs.hash }}
       plan: true
+  - if: inputs.backups
+    uses: backup.timelines
 
 outputs:
   summary: ${{ steps.survey.summary }}

@@ -9,8 +9,20 @@ description: |
   If it stops halfway, the cluster is healthy on old and new hosts, and a new run can move the rest.
 inputs:
   cluster: { type: cluster, description: The cluster to move }
-  members: { type: list, default: [], description: 'The members to move. Default: all, in the order of their names' }
-  hosts: { type: list, min: 1, description: "The new host of each member, in that order, from the cluster's spares" }
+  members:
+    {
+      type: list,
+      pick: member,
+      default: [],
+      description: 'The members to move. Default: all, in the order of their names',
+    }
+  hosts:
+    {
+      type: list,
+      pick: host,
+      min: 1,
+      description: "The new host of each member, in that order, from the cluster's spares",
+    }
   ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
   stable: { type: duration, default: 10s, description: How long each moved member must stay healthy before the next }
   maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
@@ -44,6 +56,9 @@ steps:
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
+      brief: |
+        Proposed: move ${{ steps.plan.steps.size() }} of the members of ${{ inputs.cluster }}, one at a time. While one is down, ${{ steps.plan.lowest }} more may fail.
+        No data is lost. A finished move is undone by another move.
       message: >
         Move ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }}? While each member is down, the margin is
         ${{ steps.plan.lowest }}.

@@ -13,6 +13,7 @@ inputs:
   way: { type: enum, values: [recommended, start, survivor, snapshot], default: recommended, description: The method }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
   prepare: { type: boolean, default: true, description: 'Restore a snapshot beside the data before the question' }
@@ -37,8 +38,7 @@ checks:
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
   - id: plan
     uses: recover.plan
-    with:
-      choice: ${{ steps.choice }}
+    with: { choice: '${{ steps.choice }}' }
   - id: question
     uses: recover.question
 

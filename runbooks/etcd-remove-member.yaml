@@ -15,6 +15,7 @@ inputs:
   margin: { type: integer, default: 1, min: 0, description: How many voters may still fail once a healthy one is gone }
   acknowledgeUnreachable:
     type: string
+    pick: host
     default: ''
     description: The member's host if SSH cannot reach it. You confirm that etcd is stopped there and stays stopped
   backup: { type: boolean, default: true, description: Take a verified backup first }
@@ -71,6 +72,10 @@ steps:
     if: steps.old.ownWrites != ""
     approve:
       covers: { harm: disruption }
+      brief: |
+        The member on ${{ vars.old.host }} may have writes that ${{ inputs.cluster }} lacks.
+        Proposed: remove it.
+        Data loss: those writes, of unknown number. Its data directory is kept, but the removal cannot be undone.
       message: |
         ${{ steps.old.ownWrites }} **Writes that only this data has will be lost** to ${{ inputs.cluster }}, which is at
         revision ${{ steps.before.revision }}. Their number is unknown. The directory is set aside on

@@ -20,6 +20,7 @@ inputs:
     description: "The new name. Default: the old one if that member goes first, else (and for static pods) the host's"
   acknowledgeUnreachable:
     type: string
+    pick: host
     default: ''
     description: The member's host if SSH cannot reach it. You confirm that etcd is stopped there and stays stopped
   stable: { type: duration, default: 10s, description: How long the cluster must stay healthy with the new member }
@@ -84,7 +85,7 @@ checks: # The run checks the conditions for both the removal and the addition be
       without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:
-  - phase: Replace ${{ inputs.member }} with ${{ vars.name }}
+  - phase: Replace ${{ inputs.member }} with a new member on ${{ inputs.to }}
   - if: has(steps.check.otherVersion) && steps.check.otherVersion
     call: etcd.match-version
   - id: backup

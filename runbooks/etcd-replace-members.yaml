@@ -10,11 +10,12 @@ description: |
   is already lost, the run ends without changes. In that case, use etcd-recover.
 inputs:
   cluster: { type: cluster, description: The cluster the members belong to }
-  members: { type: list, min: 1, description: The members to replace }
-  hosts: { type: list, min: 1, description: 'The host for each new member, in the same order' }
+  members: { type: list, pick: member, min: 1, description: The members to replace }
+  hosts: { type: list, pick: host, min: 1, description: 'The host for each new member, in the same order' }
   names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen by the run' }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that SSH cannot reach. By naming them, you confirm that etcd is stopped there and stays stopped
   inPlace: { type: boolean, default: false, description: Also replace healthy members whose own host is under `hosts` }
@@ -66,6 +67,9 @@ steps:
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
+      brief: |
+        Proposed: replace ${{ steps.plan.steps.size() }} of the members of ${{ inputs.cluster }}, one at a time. At the worst moment, ${{ steps.plan.lowest }} more may fail.
+        No data is lost. The removal of a member cannot be undone.
       message: >
         Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (margin now: ${{ steps.before.margin }},
         lowest on the way: ${{ steps.plan.lowest }})?

@@ -16,13 +16,15 @@ inputs:
   namespace: { type: string, default: '', description: 'A namespace of Kubernetes, with its objects' }
   time:
     type: string
+    pick: time
     default: ''
     description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago. Default: before the last deletion'
   revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
   timeline:
     { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
   overwrite: { type: boolean, default: false, description: Also give existing keys their former value }
-  host: { type: string, default: '', description: "The host of the cluster to work on. Default: a follower's" }
+  host:
+    { type: string, pick: host, default: '', description: "The host of the cluster to work on. Default: a follower's" }
 with:
   host: ${{ vars.host }}
   hosts: ${{ [vars.host] }}
@@ -46,11 +48,16 @@ checks:
       hosts: >-
         ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
         steps.before.members.map(m, m.isLeader, m.host) }}
+  - name: a member can be worked on
+    assert:
+      - that: inputs.host != "" || vars.hosts.size() > 0
+        else: No member of ${{ inputs.cluster }} is healthy. Run etcd-inspect, and follow its advice first.
   - set:
       host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
       snapshot: ''
       controllers: ${{ [""].take(0) }}
       collector: ''
+      caution: '${{ steps.found.point.ownership in ["other", "unknown"] ? "WARNING: the backup may be of another cluster. " : "" }}'
   - id: kubernetes # The garbage collector remembers which owners were absent, until it is restarted.
     if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
     steps:
@@ -64,6 +71,9 @@ checks:
             ${{ steps.plane.hosts.map(h, !h.reachable || "kube-controller-manager" in h.unmanaged + (h.kubelet ? [] : h.runs),
             h.host) }}
       - set:
+          caution: >-
+            ${{ vars.caution }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "kube-controller-manager stops meanwhile."
+            : "WARNING: stop kube-controller-manager first." }}
           collector: >-
             ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager stops on " + vars.controllers.join(", ") +
             " during the write, so that its garbage collector keeps the objects. Pods keep running. "
@@ -116,6 +126,10 @@ steps:
     name: bring ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys back
     approve:
       covers: { harm: change }
+      brief: |
+        Proposed: restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision ${{ steps.found.point.revision }}.
+        Data loss: the present values of ${{ steps.staged.overwritten.count }} overwritten keys. etcd-undo-keys undoes it.
+        ${{ vars.caution }}
       message: >
         Keys of **${{ inputs.cluster }}** will come back from this state: ${{ steps.found.point.text }}
 

@@ -20,6 +20,7 @@ inputs:
   otherNames: { type: boolean, default: false, description: Accept a snapshot that names no member of the inventory }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
   bump:

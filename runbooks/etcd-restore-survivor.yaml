@@ -14,7 +14,13 @@ description: |
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to recover }
-  host: { type: string, default: '', description: 'The host with the data to use. Default: the most advanced log' }
+  host:
+    {
+      type: string,
+      pick: host,
+      default: '',
+      description: 'The host with the data to use. Default: the most advanced log',
+    }
   identity:
     type: enum
     values: [new, same]
@@ -22,6 +28,7 @@ inputs:
     description: new restores all members at once with a new cluster ID. same keeps the ID, and adds them one by one
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
   bump:

@@ -12,12 +12,19 @@ description: |
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
-  time: { type: string, default: '', description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago' }
+  time:
+    {
+      type: string,
+      pick: time,
+      default: '',
+      description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago',
+    }
   revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
   timeline:
     { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
   stable: { type: duration, default: 10s, description: How long the restored cluster must stay healthy }

@@ -78,6 +78,10 @@ steps:
           member.name == steps.ready.order[steps.ready.order.size() - 1].name
         approve:
           inAdvance: '!inputs.ask'
+          brief: |
+            ${{ member.name }} is the last member of ${{ inputs.cluster }} on ${{ member.version }}.
+            Proposed: upgrade it to ${{ inputs.version }}.
+            No data is lost. After this, only etcd-downgrade leads back.
           message: >
             ${{ member.name }} is the last member of ${{ inputs.cluster }} that runs ${{ member.version }}.
             Upgrade it to ${{ inputs.version }}, too?

@@ -10,11 +10,13 @@ description: |
   failure, just like one member. The run therefore ends with two only if you name the members or set `even`.
 inputs:
   cluster: { type: cluster, description: The cluster to make smaller }
-  members: { type: list, default: [], description: The members to remove. Leave it out if you give a size }
+  members:
+    { type: list, pick: member, default: [], description: The members to remove. Leave it out if you give a size }
   size: { type: integer, default: 0, min: 0, description: How many voters remain at the end. 0 if you name the members }
   even: { type: boolean, default: false, description: Let the cluster end with an even number of voters }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: Hosts that SSH cannot reach. By naming them, you confirm that etcd is stopped there and stays stopped
   ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
@@ -55,6 +57,9 @@ steps:
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
+      brief: |
+        Proposed: shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters.
+        No data is lost. A removal cannot be undone, but a member can be added again.
       message: |
         Shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
 

@@ -10,7 +10,13 @@ description: |
   the cause from etcd's log. If the quorum is lost, use etcd-recover.
 inputs:
   cluster: { type: cluster, description: The cluster of the members }
-  members: { type: list, default: [], description: 'The members to start. Default: all that are stopped or crashing' }
+  members:
+    {
+      type: list,
+      pick: member,
+      default: [],
+      description: 'The members to start. Default: all that are stopped or crashing',
+    }
   liftFence: { type: boolean, default: false, description: Also start a member that a run or a person has fenced }
   stable: { type: duration, default: 5s, description: How long each member must stay healthy }
 with:

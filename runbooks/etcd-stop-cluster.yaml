@@ -25,7 +25,7 @@ steps:
     approve:
       inAdvance: inputs.approved
       covers: { harm: outage }
-      message: '**All members of ${{ inputs.cluster }} will be stopped**, after a backup. etcd-recover starts them again.'
+      message: '**All members of ${{ inputs.cluster }} will be stopped**, after a backup. No data is lost. etcd-recover starts them again.'
   - id: backup
     name: take a backup of the present
     uses: etcd.backup

@@ -24,6 +24,7 @@ inputs:
   snapshotPath: { type: string, default: '', description: 'For way: snapshot, its path on that host' }
   acknowledgeUnreachable:
     type: list
+    pick: host
     default: []
     description: >-
       Hosts that cannot be reached. Naming one confirms that etcd and the API server never start there again with their

@@ -1,9 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
-import type { AxeResults } from 'axe-core'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import type { Archive } from '../audit/record/archive.ts'
 import type { AuditEvent } from '../audit/record/event.ts'
@@ -15,12 +13,11 @@ import { seal } from '../audit/verify/seal.ts'
 import { openSealKey } from '../audit/verify/seal-key.ts'
 import { type Served, serveSite } from '../audit/site/serve.ts'
 import { openSqliteStore } from '../audit/record/sqlite.ts'
-import { browserPath, launchBrowser, shot } from './support/browser.ts'
+import { browserPath, launchBrowser, shot, accessibilityProblems } from './support/browser.ts'
 import { sampled } from './support/breadth.ts'
 
 /** The pages of the record in Chromium: with the keyboard, in both colour schemes, on paper, and with hostile output. */
 const withBrowser = browserPath === undefined ? describe.skip : describe
-const axe = readFileSync(createRequire(__filename).resolve('axe-core/axe.min.js'), 'utf8')
 
 /** A page with the messages of its console and the URLs of its requests. */
 interface Watched {
@@ -71,13 +68,6 @@ withBrowser('the record in a browser', () => {
     return { page, messages, requests }
   }
 
-  /** Returns the accessibility problems that axe finds, such as a low contrast. */
-  async function accessibilityProblems(page: Page): Promise<readonly string[]> {
-    await page.evaluate(axe)
-    const { violations } = await page.evaluate<AxeResults>(`axe.run({ resultTypes: ['violations'] })`)
-    return violations.flatMap(({ id, help, nodes }) => nodes.map(({ html }) => `${id}: ${help}: ${html}`))
-  }
-
   test('the keyboard is enough to search runs, compare two of them, and read one', async () => {
     const { page, messages, requests } = await open()
     await page.goto(site.url)
@@ -90,7 +80,7 @@ withBrowser('the record in a browser', () => {
     expect(await page.getByRole('status').innerText()).toBe('0 matching runs')
     await tabTo(page, 'Show all')
     await page.keyboard.press('Enter')
-    await page.waitForURL(site.url)
+    await page.waitForURL(`${site.url}runs`)
     await tabTo(page, 'Compare Replace a member that is gone')
     await page.keyboard.press('Space')
     await page.keyboard.press('Tab')

@@ -20,6 +20,7 @@ const readsOthers: Readonly<Record<string, string>> = {
   'activities/host/ssh/login.ts': 'ssh2',
   'activities/host/ssh/ssh2-login.ts': 'ssh2',
   'activities/host/ssh/user-keys.ts': 'ssh2',
+  'chatops/message/nearest.ts': 'people',
   'cli/demo/measure.ts': 'etcd',
   'dsl/expression/cel-types.ts': 'cel-js',
   'dsl/expression/check-expression.ts': 'cel-js',
@@ -33,7 +34,7 @@ const readsOwn: Readonly<Record<string, string>> = {
   'activities/etcd/inspect/supposed-inspection.ts': 'released tests of runbooks give only the frozen texts',
   'activities/etcd/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
   'chatops/message/run-message.ts': 'translates a command line for the chat',
-  'cli/view/view-members.ts': 'shortens a message for a narrow column, and decides nothing',
+  'views/run/run.ts': 'shortens a message for a narrow column, and decides nothing',
   'worker/alerts/silences.ts': 'Alertmanager keeps only the comment of a silence, so its form is frozen',
 }
 
@@ -54,7 +55,8 @@ function readingMessages(matches: readonly TextMatch[], written: string): readon
 }
 
 test('no code matches the text of a message', () => {
-  const folders = 'activities audit chatops cli client dsl runbook-tests views worker workflows'.split(' ')
+  const folders =
+    'activities audit chatops cli client console dsl runbook-tests views worker workflows'.split(' ')
   const files = folders
     .flatMap((folder) => sourceFiles(join(root, folder)))
     .map((path) => ({ file: relative(root, path), ...textMatchesIn(readFileSync(path, 'utf8')) }))

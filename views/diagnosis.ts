@@ -22,6 +22,8 @@ export interface Diagnosis {
 
 export interface DiagnosedFinding {
   readonly code: string
+  readonly message?: string
+  readonly severity?: string
   /** Its remedies that need no person before them, the best first. */
   readonly cures: readonly Cure[]
 }
@@ -47,8 +49,15 @@ const askFirst = (runbook: unknown): Cure['inputs'] =>
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
-/** Reads the output of `etcd.survey`, or that of `cluster.inspect` for other kinds. */
-export function diagnosisOf(output: unknown): Diagnosis {
+/** Reads the output of `etcd.survey`, or that of `cluster.inspect` for other kinds. The cures of a proposal ask before they write. */
+export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
+  const cureOf = (remedy: unknown): Cure => {
+    const { runbook, inputs } = recordOf(remedy)
+    return {
+      runbook: String(runbook),
+      inputs: { ...mapValues(recordOf(inputs), String), ...(isProposal && askFirst(runbook)) },
+    }
+  }
   const { etcd, next, summary, advice, databases, findings, healthy, problems, members } = recordOf(output)
   if (etcd === undefined) {
     const all = listOf(members).map(recordOf)
@@ -80,8 +89,10 @@ export function diagnosisOf(output: unknown): Diagnosis {
     revision: Number(recordOf(etcd)['revision'] ?? 0),
     findings: listOf(findings)
       .map(recordOf)
-      .map(({ code, remedy, alternatives }) => ({
+      .map(({ code, message, severity, remedy, alternatives }) => ({
         code: String(code),
+        message: String(message),
+        severity: String(severity),
         cures: [remedy, ...listOf(alternatives)].filter((one) => recordOf(one)['kind'] === 'run').map(cureOf),
       })),
     databases: listOf(databases)
@@ -92,14 +103,6 @@ export function diagnosisOf(output: unknown): Diagnosis {
         quotaBytes: Number(quotaBytes),
         worth: worth === true,
       })),
-  }
-}
-
-function cureOf(remedy: unknown): Cure {
-  const { runbook, inputs } = recordOf(remedy)
-  return {
-    runbook: String(runbook),
-    inputs: { ...mapValues(recordOf(inputs), String), ...askFirst(runbook) },
   }
 }
 

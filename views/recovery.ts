@@ -7,10 +7,12 @@ export interface Recovery {
   readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
   /** The run has stopped the cluster itself, within `stopped`. */
   readonly planned?: true
+  /** The time or the revision that such a run was asked for. */
+  readonly requested?: string | undefined
   /** Hosts that nobody heard from may have had a quorum among themselves. */
   readonly unproven: boolean
-  /** When the cluster stopped taking writes. The lower limit is the time of the newest backup. */
-  readonly stopped: TimeBounds & { readonly latestMs: number }
+  /** When the cluster stopped taking writes. `by` is the evidence for the lower limit, by default the newest backup. */
+  readonly stopped: TimeBounds & { readonly latestMs: number; readonly by?: 'changes' | 'log' | undefined }
   /** When a member lost its leader for good, by its log and the clock of its host. */
   readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
   /** When it took writes again. Without `latestMs` the run never saw that. */
@@ -38,6 +40,8 @@ export interface RecoverySource {
   readonly takenMs?: number | undefined
   /** With a continuous backup: the data has every write that was acknowledged before this time. */
   readonly wholeUntilMs?: number | undefined
+  /** For a survivor: it has the writes up to about this time, when it last had a leader. */
+  readonly ledUntilMs?: number | undefined
   /** A rollback took the data away again. */
   readonly undone: boolean
   /** The revisions of a snapshot, or the log entries of a survivor, that are known to be lost. */
@@ -76,33 +80,78 @@ export const recoveryLines = (recovery: Recovery): readonly string[] =>
 export const recoveryInShort = (recovery: Recovery): string =>
   `without writes ${outageText(recovery)}; lost ${lossText(recovery.source)}`
 
-function wrongWording({ wrong, unproven, planned }: Recovery): Wording {
-  if (planned) return ['Nothing: the run stopped the cluster to restore an earlier state.']
+function wrongWording({ wrong, unproven, planned, requested }: Recovery): Wording {
+  if (planned)
+    return ['Nothing: this was a planned restore', ...(requested ? [' to ', { quoted: requested }] : []), '.']
   const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
   const quorum = unproven ? 'No member that could be reached had a quorum. ' : 'The quorum was lost. '
   return [quorum, { quoted: states }]
 }
 
-function outageText({ stopped, resumed, meanwhile }: Recovery): string {
+export const causeText = (recovery: Recovery): string =>
+  recovery.planned
+    ? `planned restore${recovery.requested ? ` to ${recovery.requested}` : ''}`
+    : wordingText(wrongWording(recovery))
+
+/** The limits of the time without writes, as far as they are known. */
+export function outageBounds({ stopped, resumed, meanwhile }: Recovery): {
+  leastMs?: number
+  mostMs?: number
+} {
   const leastMs = resumed.earliestMs - stopped.latestMs
+  return {
+    ...(leastMs >= 1000 && meanwhile !== 'writes' && { leastMs }),
+    ...(stopped.earliestMs !== undefined &&
+      resumed.latestMs !== undefined && { mostMs: resumed.latestMs - stopped.earliestMs }),
+  }
+}
+
+/**
+ * When a member still had a leader that it reported lost at `lostMs`. A leader without a quorum steps down within two election
+ * timeouts, and a follower notices that within two more. One is 1 s by default. Source: etcd, "Tuning", and `tickHeartbeat` in
+ * raft.go. The rest is for the clock of the host.
+ */
+export const ledUntil = (lostMs: number): number => lostMs - 10_000
+
+/** The time in which the lost writes were made. Undefined if none are lost. */
+export function lostWindow({
+  source,
+  stopped,
+}: Recovery): { fromMs?: number | undefined; untilMs?: number } | undefined {
+  if (source === undefined || source.undone || (source.lost === 0 && source.whyMore === '')) return undefined
+  return { fromMs: source.wholeUntilMs ?? source.takenMs ?? source.ledUntilMs, untilMs: stopped.latestMs }
+}
+
+function windowText(recovery: Recovery): string {
+  const { fromMs, untilMs } = lostWindow(recovery) ?? {}
+  if (untilMs === undefined) return ''
+  const about = recovery.source?.kind === 'survivor' ? 'about ' : ''
+  return fromMs === undefined
+    ? `, made before ${utc(untilMs)}`
+    : `, made between ${about}${utc(fromMs)} and ${utc(untilMs)}`
+}
+
+/** The first words of a report. */
+export const recoveryHeadline = (recovery: Recovery): string =>
+  `${recovery.planned ? 'Planned restore' : 'Recovery of a lost quorum'}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+
+export function outageText(recovery: Recovery): string {
+  const [{ meanwhile }, { leastMs, mostMs }] = [recovery, outageBounds(recovery)]
   const limits = [
-    leastMs >= 1000 &&
-      meanwhile !== 'writes' &&
+    leastMs !== undefined &&
       `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless it served between two looks)' : ''}`,
-    stopped.earliestMs !== undefined &&
-      resumed.latestMs !== undefined &&
-      `at most ${elapsed(resumed.latestMs - stopped.earliestMs)}`,
+    mostMs !== undefined && `at most ${elapsed(mostMs)}`,
   ].filter(Boolean)
   return `${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
 }
 
-function stoppedWording({ stopped: { earliestMs, latestMs }, leaderLost, planned }: Recovery): Wording {
+function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, planned }: Recovery): Wording {
   if (planned)
     return [`between ${utc(earliestMs ?? latestMs)} and ${utc(latestMs)}, when the run stopped the members.`]
   const limits =
     earliestMs === undefined
       ? `before ${utc(latestMs)} (the first look); how long before is not known.`
-      : `between ${utc(earliestMs)} (the last backup) and ${utc(latestMs)} (the first look).`
+      : `between ${utc(earliestMs)} (${by === 'log' ? 'a member had a leader' : by === 'changes' ? 'the continuous backup' : 'the last backup'}) and ${utc(latestMs)} (the first look).`
   if (leaderLost === undefined) return [limits]
   return [
     `${limits} By its own log, `,
@@ -138,7 +187,7 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
   ]
 }
 
-function lossText(source: RecoverySource | undefined): string {
+export function lossText(source: RecoverySource | undefined): string {
   if (source === undefined || source.undone) return 'nothing by this run'
   const { kind, lost, whyMore } = source
   const [one, many] = kind === 'snapshot' ? ['revision', 'revisions'] : ['log entry', 'log entries']
@@ -147,12 +196,17 @@ function lossText(source: RecoverySource | undefined): string {
   return lost === 0 ? 'nothing' : count
 }
 
-export function lossWording({ source }: Recovery): Wording {
+export function lossWording(recovery: Recovery): Wording {
+  const { source } = recovery
   if (source === undefined || source.undone) return [`${lossText(source)}.`]
   const { revision, lost, whyMore, objects } = source
   const after = revision === undefined || (lost === 0 && whyMore === '') ? '' : `, after revision ${revision}`
   const why = whyMore === '' ? [] : [' ', { quoted: whyMore }]
-  return [`${lossText(source)}${after}.`, ...why, ...(objects === undefined ? [] : objectWording(objects))]
+  return [
+    `${lossText(source)}${after}${windowText(recovery)}.`,
+    ...why,
+    ...(objects === undefined ? [] : objectWording(objects)),
+  ]
 }
 
 function objectWording({ lost, revived, why }: NonNullable<RecoverySource['objects']>): Wording {

@@ -120,6 +120,7 @@ async function serve(
     heartbeatTimeoutMs,
     uiUrl = '',
     recordUrl,
+    consoleUrl,
     remindAfterMs,
   } = configuration
   const { namespace } = temporal
@@ -162,6 +163,7 @@ async function serve(
     runbooks: [ownRunbooks(), ...runbooks],
     ui: { base: uiUrl, namespace, taskQueue },
     recordUrl,
+    consoleUrl,
     say,
   }
   const stopping = createStopping({

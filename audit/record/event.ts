@@ -162,6 +162,7 @@ export interface RunAdmitted {
   readonly kind: 'run' | 'plan' | 'fleet' | 'incident'
   readonly by: string
   readonly signer?: string | undefined
+  readonly roles?: readonly string[] | undefined
   readonly standing?: StandingStart | undefined
   readonly claimedBy?: string | undefined
   readonly rule?: string | undefined
@@ -177,6 +178,7 @@ export interface DecisionChecked {
   readonly decision: DecisionName
   readonly by: string
   readonly signer?: string | undefined
+  readonly roles?: readonly string[] | undefined
   readonly update: string
   readonly step?: string | undefined
   readonly harm?: Harm | undefined

@@ -38,10 +38,13 @@ const commandEnded = {
 }
 const call = { call: 'the call of etcd’s API' }
 const signer = 'the signer of the policy who vouches for `by`; without one, the name is only claimed'
+const roles = 'the roles that the signer vouched for, as the console does'
+
 const admission = {
   kind: '`run`, `plan`, `fleet` or `incident`',
   by: 'the requester',
   signer,
+  roles,
   standing: 'for a start without a person: `schedule`, `alert` or `continuous-backup`',
   claimedBy: 'for a confirmed request: the name that it gave',
   rule: 'the rule under `allow` that permits the start',
@@ -186,6 +189,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       decision: 'the decision, such as `approve`',
       by: 'the person who decided',
       signer,
+      roles,
       update: 'the ID of the update; empty for an approval in advance',
       step: 'the step that asked',
       harm: 'the harm that an approval covers: `cluster`, `kind`, `source`, `revision`, `knownRevision`',

@@ -1,18 +1,24 @@
 import { type Content, html, type Markup, markupText } from './markup.ts'
-import { style, styleHash } from './style.ts'
+import { style, styleHash, hashSource } from './style.ts'
 
-/** The content security policy: only our own style sheet. No scripts, images, fonts or frames; `more` may allow forms. */
-export const policyOf = (more: readonly string[]): string =>
-  ["default-src 'none'", `style-src ${styleHash}`, "base-uri 'none'", ...more].join('; ')
+/** The content security policy: only our own style sheet and script. No images, fonts or frames; `more` may allow forms. */
+export const policyOf = (more: readonly string[], script?: string): string =>
+  [
+    "default-src 'none'",
+    `style-src ${styleHash}`,
+    "base-uri 'none'",
+    ...(script === undefined ? [] : [`script-src ${hashSource(script)}`, "connect-src 'self'"]),
+    ...more,
+  ].join('; ')
 
 /** A complete page. The policy contains the hash of the style sheet. */
-export function documentOf(title: string, policy: string, body: Content): string {
+export function documentOf(title: string, policy: string, body: Content, script?: string): string {
   const head = html`<meta charset="utf-8" />
     <meta http-equiv="Content-Security-Policy" content="${policy}" />
     <meta name="viewport" content="width=device-width, initial-scale=1" />
-    <meta name="referrer" content="no-referrer" />
+    <meta name="referrer" content="same-origin" />
     <title>${title}</title>`
-  return `<!doctype html>\n<html lang="en">\n<head>\n${markupText(head)}\n<style>${style}</style>\n</head>\n<body>\n${markupText(html`${body}`)}\n</body>\n</html>\n`
+  return `<!doctype html>\n<html lang="en">\n<head>\n${markupText(head)}\n<style>${style}</style>\n</head>\n<body>\n${markupText(html`${body}`)}\n${script === undefined ? '' : `<script>${script}</script>\n`}</body>\n</html>\n`
 }
 
 /** A section with a heading. Screen readers use the heading as its name. */

@@ -61,7 +61,7 @@ function tableOf(caption: string, columns: Table['columns'], rows: Table['rows']
   }
 }
 
-const rowHeight = 13
+const rowHeight = 27
 
 type Point = readonly [x: string | number, y: number]
 
@@ -123,21 +123,39 @@ const breakLines = (scale: Scale, height: number): Content =>
 
 const heights: Readonly<Record<string, number>> = { read: 4, change: 9, disrupt: 11, destroy: 11 }
 
+/** A bar with this share of the width has its name above it. */
+const leastLabelled = 5
+const labelHeight = 13
+
 function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale): Markup {
   const { fromMs, toMs, kind, effect = 'read', label, status, count = 1 } = bar
   const height = kind === 'waiting' ? 6 : (heights[effect] ?? 4)
   const from = scale.place(fromMs)
   const shape = kind === 'waiting' ? 'waiting' : effect in heights ? effect : 'read'
   const tall = isWrong(bar) ? Math.max(height, 9) : height
-  const place = html`x="${percent(Math.min(from, 99.8))}" y="${row * rowHeight + (rowHeight - tall) / 2}"
+  const place = html`x="${percent(Math.min(from, 99.8))}"
+  y="${row * rowHeight + (rowHeight + labelHeight - tall) / 2}"
   width="${percent(Math.max(0.2, scale.place(toMs) - from))}" height="${tall}"`
   const title = html`<title>
     ${count > 1 ? `${counted(count, 'bar')}, the first: ` : ''}${shortened(label, 200)},
     ${lasted(toMs - fromMs)}, ${status}
   </title>`
+  const width = scale.place(toMs) - from
+  // An inner drawing cuts its text at the end of the bar.
+  const name =
+    width >= leastLabelled &&
+    html`<svg
+      class="label"
+      x="${percent(from)}"
+      y="${row * rowHeight}"
+      width="${percent(width)}"
+      height="${labelHeight}"
+    >
+      <text y="10">${shortened(label, 100)}</text>
+    </svg>`
   return isWrong(bar)
-    ? html`<rect class="wrong" fill="url(#hatch)" ${place}>${title}</rect>`
-    : html`<rect class="${shape}" ${place}>${title}</rect>`
+    ? html`<rect class="wrong" fill="url(#hatch)" ${place}>${title}</rect>${name}`
+    : html`<rect class="${shape}" ${place}>${title}</rect>${name}`
 }
 
 const isWrong = ({ status }: Bar): boolean =>

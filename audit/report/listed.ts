@@ -18,6 +18,9 @@ export const mostVerifiedAtOnce = 20_000
 /** Released versions do not mark the beginning of a recovery. */
 const releasedRecoveries = /^(etcd-recover|etcd-restore-|kubernetes-restore)/
 
+export const mayRecover = ({ began }: RunRow): boolean =>
+  began?.recovers === true || releasedRecoveries.test(began?.runbook ?? '')
+
 /** Verifies the runs of a list, the first ones first, and reads the figures of recoveries. Throws `StoreError`. */
 export async function examineRuns(
   store: Archive,
@@ -29,11 +32,10 @@ export async function examineRuns(
   for (const row of rows) {
     const fits = row.events <= left
     if (fits) left -= row.events
-    const recovers = row.began?.recovers === true || releasedRecoveries.test(row.began?.runbook ?? '')
     listed.push({
       ...row,
       ...(fits && { changed: !(await verifyRun(store, row.run, options)).ok }),
-      ...(recovers && { recovery: await readRecovery(store, row.run) }),
+      ...(mayRecover(row) && { recovery: await readRecovery(store, row.run) }),
     })
   }
   return listed

@@ -1,5 +1,5 @@
 import type { Availability, RequestStats } from '../../views/availability.ts'
-import { type Recovery, type RecoverySource, takesWrites } from '../../views/recovery.ts'
+import { type Recovery, type RecoverySource, ledUntil, takesWrites } from '../../views/recovery.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { momentOf } from './attempts.ts'
@@ -32,6 +32,7 @@ export class RecoveryCollector {
   readonly #inputs = new Map<string, Fields>()
   #snapshot: Fields | undefined
   #point: Fields | undefined
+  #requested: string | undefined
   /** The path of the snapshot that the run has made for that state. */
   #changed: unknown
   #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
@@ -64,11 +65,8 @@ export class RecoveryCollector {
       ...(this.#stopMs !== undefined && { planned: true }),
       wrong: statesOf(survey),
       unproven: (survey.verdict ?? (survey.hosts.every((host) => host.reachable) ? 'yes' : '')) !== 'yes',
-      stopped: {
-        earliestMs:
-          this.#stopMs ?? lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), atMs),
-        latestMs: atMs,
-      },
+      requested: this.#stopMs === undefined ? undefined : this.#requested,
+      stopped: { ...this.#lastWritable(survey, atMs), latestMs: atMs },
       leaderLost: leaderLostIn(survey),
       resumed: { earliestMs: this.#downMs, latestMs: latestMs === Infinity ? undefined : latestMs },
       meanwhile:
@@ -81,6 +79,22 @@ export class RecoveryCollector {
       source: this.#placed > 0 ? this.#source : undefined,
       now,
     }
+  }
+
+  /** The latest evidence that the cluster had a quorum. */
+  #lastWritable(survey: LostSurvey, beforeMs: number): Omit<Recovery['stopped'], 'latestMs'> {
+    if (this.#stopMs !== undefined) return { earliestMs: this.#stopMs }
+    const isOwn = this.#point?.['clusterId'] === survey.clusterId
+    const all = [
+      { earliestMs: lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), beforeMs) ?? NaN },
+      { earliestMs: isOwn ? Date.parse(String(this.#point?.['wholeUntil'])) : NaN, by: 'changes' },
+      { earliestMs: ledUntil(leaderLostIn(survey)?.atMs ?? NaN), by: 'log' },
+    ] as const
+    return (
+      all
+        .filter(({ earliestMs }) => earliestMs <= beforeMs)
+        .toSorted((a, b) => b.earliestMs - a.earliestMs)[0] ?? {}
+    )
   }
 
   #writable(atMs: number): void {
@@ -121,7 +135,13 @@ export class RecoveryCollector {
       this.#apiReadyMs ??= atMs
     if (action === 'snapshot.distribute')
       this.#snapshot = { host: input['host'], path: input['path'], backups: output['backups'] }
-    if (action === 'backup.point') this.#point = output
+    if (action === 'backup.point') {
+      const { time, revision } = input
+      this.#point = output
+      this.#requested ??=
+        (typeof time === 'string' && time) ||
+        (numberIn(revision) ? `revision ${String(revision)}` : undefined)
+    }
     if (action === 'recover.question' && recordOf(output['point'])['path'])
       this.#point = recordOf(output['point'])
     if (action === 'changes.apply') this.#changed = output['path']
@@ -132,11 +152,20 @@ export class RecoveryCollector {
   }
 
   #tried(host: string, { revision, path }: Fields): void {
-    if (this.#latest === undefined) return
-    const member = this.#latest.hosts.find((one) => one.host === host)?.member
+    if (this.#first === undefined || this.#latest === undefined) return
+    // Later surveys find the member stopped.
+    const { member, leaderLostAt = '' } = this.#first.survey.hosts.find((one) => one.host === host) ?? {}
+    const ledUntilMs = numberIn(ledUntil(Date.parse(leaderLostAt)))
     const place = `${member ?? 'a member'} on ${host}`
     const loss = survivorLoss(this.#latest, host)
-    const source = { kind: 'survivor', place, revision: numberIn(revision), undone: false, ...loss } as const
+    const source = {
+      kind: 'survivor',
+      place,
+      revision: numberIn(revision),
+      ledUntilMs,
+      undone: false,
+      ...loss,
+    } as const
     this.#survivor = { source, copy: path }
   }
 

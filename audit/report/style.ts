@@ -50,6 +50,7 @@ details.step{border-bottom:1px solid var(--line)}
 .in{margin:.2rem 0 .7rem 1.1rem}
 .aside{color:var(--muted);font-size:.92em;margin-left:.5rem}
 svg{display:block;overflow:visible}
+svg.label{overflow:hidden}
 svg text{font:11px system-ui,sans-serif;fill:var(--muted)}
 .lane{display:grid;grid-template-columns:8rem 1fr;gap:.6rem;align-items:start;border-top:1px solid var(--line);padding:.25rem 1.4rem .25rem 0}
 .lane>:first-child{overflow-wrap:anywhere;font-size:.92em}
@@ -73,6 +74,16 @@ label{display:block;font-size:.92em;color:var(--muted)}
 input,select,button{font:inherit;color:inherit;background:var(--bg);border:1px solid var(--muted);border-radius:3px;padding:.28rem .45rem;width:100%;min-width:0;height:2.1rem}
 input[type=checkbox]{width:1.15rem;height:1.15rem;margin:.1rem 0 0}
 button{width:auto;cursor:pointer;background:var(--shade);padding:.3rem .9rem}
+button.main{background:var(--link);border-color:var(--link);color:var(--bg);font-weight:600}button.danger{color:var(--bad);border-color:var(--bad)}
+.actions{display:flex;flex-wrap:wrap;gap:.6rem;align-items:center;margin:.6rem 0}.actions button{height:auto;min-height:2.75rem;padding:.3rem 1.1rem}
+.card{border:1px solid var(--line);border-radius:6px;padding:.6rem 1rem;margin:.8rem 0}.card h2{border:0;margin:0;padding:0}
+.card.ask{border:2px solid var(--warn);max-width:44rem}.card.ask>p{font-size:1.08rem}
+.active{color:var(--link)}
+.members{display:flex;flex-wrap:wrap;gap:.5rem;list-style:none;padding:0}.members li{border:1px solid var(--line);border-radius:4px;padding:.3rem .6rem;flex:1 1 9rem;max-width:24rem}
+.steps{list-style:none;padding:0}.steps li{white-space:pre-wrap}
+.field{max-width:36rem;margin:.8rem 0}.field>label,legend{color:inherit;font-weight:600;font-size:1em}fieldset{border:0;padding:0}
+.field .option{display:inline-flex;gap:.4rem;align-items:center;min-height:2rem;margin-right:1rem;font-weight:400;color:inherit}
+nav.top form{margin-left:auto}nav.top{align-items:center}p:empty{margin:0}.exact{white-space:pre-wrap}pre.table{white-space:pre;overflow-x:auto}
 
 @media (max-width:40rem){body{padding:.6rem .8rem 3rem}dl{grid-template-columns:1fr;gap:0}dd{margin-bottom:.45rem}.lane{grid-template-columns:1fr;gap:.1rem}
 table.cards thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
@@ -84,5 +95,8 @@ table.cards td[data-of]::before{content:attr(data-of) " ";color:var(--muted)}}
 details::details-content{content-visibility:visible;block-size:auto;overflow:visible}h2,h3,summary{break-after:avoid}tr,.box,.lane{break-inside:avoid}a{color:inherit}}
 `
 
-/** The value for `style-src`. */
-export const styleHash = `'sha256-${createHash('sha256').update(style).digest('base64')}'`
+/** The value for `style-src` or `script-src`. */
+export const hashSource = (text: string): string =>
+  `'sha256-${createHash('sha256').update(text).digest('base64')}'`
+
+export const styleHash = hashSource(style)

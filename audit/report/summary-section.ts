@@ -1,7 +1,13 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { availabilityLines } from '../../views/availability.ts'
-import { lossWording, recoveryFacts, type Wording, wordingText } from '../../views/recovery.ts'
+import {
+  lossWording,
+  recoveryFacts,
+  type Wording,
+  wordingText,
+  recoveryHeadline,
+} from '../../views/recovery.ts'
 import { nowText } from './cluster.ts'
 import {
   aside,
@@ -32,6 +38,7 @@ export function summarySection(report: Report): Section {
     id: 'request',
     title: 'Summary',
     blocks: [
+      report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
       paragraph(
         [
           phrase`${answer.assurance === 'unknown' ? own('An unknown person') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
@@ -62,6 +69,16 @@ export function summarySection(report: Report): Section {
       ),
     ],
   }
+}
+
+function approvedBy({ decisions }: Report): Text {
+  const approvals = decisions
+    .flatMap(({ answers }) => answers)
+    .filter((one) => one.accepted && one.decision === 'approve')
+  return (
+    approvals.length > 0 &&
+    phrase` Approved by ${[...new Set(approvals.map(identityText))].slice(0, 5).join(', ')}.`
+  )
 }
 
 const emergencyBoxes = ({ decisions }: Report): Blocks =>

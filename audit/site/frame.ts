@@ -1,37 +1,56 @@
 import { documentOf, policyOf } from '../report/document.ts'
 import { type Content, html } from '../report/markup.ts'
 import type { Query } from './request.ts'
-import type { SiteResponse } from './response.ts'
+import type { Page, SiteFile } from './response.ts'
 
-/** A page with the site's navigation. */
-export function page(title: string, content: Content, status = 200): SiteResponse {
+export const page = (title: string, content: Content, status = 200): Page => ({ status, title, content })
+
+/** What a site puts around its pages. */
+export interface Frame {
+  readonly name: string
+  readonly links: readonly (readonly [name: string, path: string])[]
+  /** More content for the navigation. */
+  readonly aside?: Content
+  /** The only script that its pages may run. */
+  readonly script?: string
+}
+
+export const recordLinks: Frame['links'] = [
+  ['Runs', '/runs'],
+  ['Recoveries', '/recoveries'],
+  ['Durations', '/durations'],
+]
+
+export function framed({ title, content, status }: Page, { name, links, aside, script }: Frame): SiteFile {
+  const policy = policyOf(["form-action 'self'"], script)
   return {
     status,
     type: 'text/html; charset=utf-8',
+    headers: { 'content-security-policy': `${policy}; frame-ancestors 'none'` },
     body: documentOf(
-      `${title} · Quorate record`,
-      policyOf(["form-action 'self'"]),
-      html`<a class="skip" href="#content">Skip to the content</a>
-        <header>
+      `${title} · ${name}`,
+      policy,
+      html`<header>
+          <a class="skip" href="#content">Skip to the content</a>
           <nav class="top" aria-label="Site">
-            <strong>Quorate record</strong>
-            <a href="/">Runs</a>
-            <a href="/durations">Durations</a>
+            <strong>${name}</strong>
+            ${links.map(([text, path]) => html`<a href="${path}">${text}</a> `)} ${aside}
           </nav>
         </header>
         <main id="content">
           <h1>${title}</h1>
           ${content}
         </main>`,
+      script,
     ),
   }
 }
 
-export const errorPage = (status: number, title: string, message: string): SiteResponse =>
+export const errorPage = (status: number, title: string, message: string): Page =>
   page(
     title,
     html`<p>${message}</p>
-      <p><a href="/">All runs</a></p>`,
+      <p><a href="/">To the first page</a></p>`,
     status,
   )
 

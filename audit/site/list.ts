@@ -32,8 +32,8 @@ export async function listPage({ store, examine }: RunPages, query: Query): Prom
           </p>
         </form>`,
     html`<nav class="pages" aria-label="Pages">
-      ${paged && html`<a href="${query.with('/', { after: undefined })}">Newest runs</a> `}
-      ${next !== undefined && html`<a href="${query.with('/', { after: next })}" rel="next">Older runs</a>`}
+      ${paged && html`<a href="${query.with('/runs', { after: undefined })}">Newest runs</a> `}
+      ${next !== undefined && html`<a href="${query.with('/runs', { after: next })}" rel="next">Older runs</a>`}
     </nav>`,
   ])
 }
@@ -83,7 +83,7 @@ function filterForm(query: Query, filtered: boolean): Markup {
     ${field(query, 'until', 'Started on or before', 'date')}
     <div>
       <button>Filter</button>
-      ${filtered && html` <a href="/">Show all</a>`}
+      ${filtered && html` <a href="/runs">Show all</a>`}
     </div>
   </form>`
 }

@@ -25,7 +25,7 @@ export function parseRequest({ url = '/' }: IncomingMessage): SiteRequest | unde
   }
 }
 
-function queryOf(given: URLSearchParams): Query {
+export function queryOf(given: URLSearchParams, maxLength = 500): Query {
   return {
     text(name) {
       const text = given.get(name)?.trim().slice(0, maxLength)
@@ -43,8 +43,6 @@ function queryOf(given: URLSearchParams): Query {
     },
   }
 }
-
-const maxLength = 500
 
 /**
  * Checks the Host header against DNS rebinding: a foreign page could point its own host name at this address and read the

@@ -17,9 +17,10 @@ import type { RunRow, Store, Verification } from '../record/store.ts'
 import { errorPage, page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
+import type { Archive } from '../record/archive.ts'
 
 export interface RunPages {
-  readonly store: Store
+  readonly store: Archive
   /** The Temporal UI, if known. */
   readonly ui: UiNamespace | undefined
   readonly verify: (run: string) => Promise<Verification>

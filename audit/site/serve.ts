@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Archive } from '../record/archive.ts'
 import { createSite, type SiteOptions } from './site.ts'
@@ -15,17 +15,23 @@ export interface Served {
  * Serves the site, by default only to this machine. Port 0 means any free port. Throws the errors of `listen`, such as
  * `EADDRINUSE`.
  */
-export async function serveSite({
+export const serveSite = ({
   store,
   port,
-  host = '127.0.0.1',
+  host,
   ...options
 }: SiteOptions & {
   readonly store: Archive
   readonly port: number
   readonly host?: string
-}): Promise<Served> {
-  const server = createServer({ requestTimeout: 30_000, keepAliveTimeout: 5000 }, createSite(store, options))
+}): Promise<Served> => serveListener(createSite(store, options), port, host)
+
+export async function serveListener(
+  listener: RequestListener,
+  port: number,
+  host = '127.0.0.1',
+): Promise<Served> {
+  const server = createServer({ requestTimeout: 30_000, keepAliveTimeout: 5000 }, listener)
   server.listen(port, host)
   await once(server, 'listening')
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it listens on a port

@@ -164,7 +164,7 @@ describe('access', () => {
       )
       expect(headers).toMatchObject({
         'x-content-type-options': 'nosniff',
-        'referrer-policy': 'no-referrer',
+        'referrer-policy': 'same-origin',
         'cache-control': 'no-store',
       })
       expect(headers['set-cookie']).toBeUndefined()
@@ -275,18 +275,13 @@ describe('a run', () => {
   })
 })
 
-test.each([
-  '/none',
-  '/runs',
-  '/runs/run-a/none',
-  '/runs/run-a/report.html/x',
-  '/durations/x',
-  '/%00',
-  '/%zz',
-])('%s is not found', async (path) => {
-  const { status } = await get(path)
-  expect([404]).toContain(status)
-})
+test.each(['/none', '/runs/run-a/none', '/runs/run-a/report.html/x', '/durations/x', '/%00', '/%zz'])(
+  '%s is not found',
+  async (path) => {
+    const { status } = await get(path)
+    expect([404]).toContain(status)
+  },
+)
 
 test('a record that cannot be read is reported', async () => {
   const message = 'The record lies on a disk that is gone: mount it.'

@@ -9,12 +9,13 @@ import { examineRuns } from '../report/listed.ts'
 import { sha256 } from '../record/chain.ts'
 import { comparePage } from './compare.ts'
 import { durationsPage } from './durations.ts'
-import { errorPage } from './frame.ts'
+import { errorPage, type Frame, framed, recordLinks } from './frame.ts'
 import { listPage } from './list.ts'
 import { isAllowedHost, parseRequest, type Query, type SiteRequest } from './request.ts'
-import { send, type SiteResponse } from './response.ts'
+import { send, type SiteResponse, type Page, type SiteFile } from './response.ts'
 import { type MaySee, visiblePart } from './viewer.ts'
 import { bundleFile, eventsPage, noSuchRun, reportFile, runPage, type RunPages } from './run.ts'
+import { recoveriesPage } from './recoveries.ts'
 
 export interface SiteOptions {
   /** The Temporal UI, for links to runs. */
@@ -31,55 +32,66 @@ export interface SiteOptions {
 
 /** A read-only website for the record. Each request reads the current state. */
 export function createSite(store: Archive, options: SiteOptions = {}): RequestListener {
-  const { ui, names = [], verify, viewer, log = () => {} } = options
-  const pages: RunPages = {
-    store,
-    ui,
-    verify: (run) => verifyRun(store, run, verify),
-    examine: (rows) => examineRuns(store, rows, verify),
-  }
+  const { names = [], viewer } = options
+  return listenerOf(options.log, async (request) => {
+    const maySee = await viewer?.(request)
+    if (viewer && !maySee)
+      return refused(401, 'The request names no user. Open the pages through the login proxy.')
+    if (!isAllowedHost(request.headers.host, names))
+      return refused(421, 'The record is not served under this host name. Use its IP address, or localhost.')
+    if (request.method !== 'GET' && request.method !== 'HEAD') return refused(405, 'The record is read-only.')
+    const answer = await readRecordPage(store, options, parseRequest(request), maySee)
+    return 'title' in answer ? framed(answer, frame) : answer
+  })
+}
+
+const frame: Frame = { name: 'Quorate record', links: recordLinks }
+
+/** Sends the answers of a site, and a page for each of its errors. */
+export function listenerOf(
+  log: SiteOptions['log'],
+  answerTo: (request: IncomingMessage) => Promise<SiteFile>,
+): RequestListener {
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     try {
-      const maySee = await viewer?.(request)
-      if (viewer && !maySee)
-        return await send(
-          response,
-          refused(401, 'The request names no user. Open the pages through the login proxy.'),
-        )
-      const visible = maySee ? { ...pages, store: await visiblePart(store, maySee) } : pages
-      await send(response, await answerTo(request, visible, names))
+      await send(response, await answerTo(request))
     } catch (error) {
-      log(`${request.url ?? ''}: ${messageOf(error)}`)
+      // A query may have a token.
+      log?.(`${request.url?.split('?')[0] ?? ''}: ${messageOf(error)}`)
       if (response.headersSent) response.destroy()
-      else await send(response, failurePage(error))
+      else await send(response, framed(failurePage(error), frame))
     }
   }
   return (request, response) => void answer(request, response)
 }
 
-async function answerTo(
-  request: IncomingMessage,
-  pages: RunPages,
-  names: readonly string[],
+/** Returns a page of the record, with only the runs that a person may see. */
+export async function readRecordPage(
+  store: Archive,
+  { ui, verify }: SiteOptions,
+  request: SiteRequest | undefined,
+  maySee: MaySee | undefined,
 ): Promise<SiteResponse> {
-  if (!isAllowedHost(request.headers.host, names))
-    return refused(421, 'The record is not served under this host name. Use its IP address, or localhost.')
-  if (request.method !== 'GET' && request.method !== 'HEAD') return refused(405, 'The record is read-only.')
-  const parsed = parseRequest(request)
-  return parsed === undefined ? notFound : pageOf(parsed, pages)
+  if (request === undefined) return notFound
+  return pageOf(request, {
+    store: maySee ? await visiblePart(store, maySee) : store,
+    ui,
+    verify: (run) => verifyRun(store, run, verify),
+    examine: (rows) => examineRuns(store, rows, verify),
+  })
 }
 
-const refused = (status: number, message: string): SiteResponse => {
+export const refused = (status: number, message: string): SiteFile => {
   return { status, type: 'text/plain; charset=utf-8', body: `${message}\n` }
 }
 
-const notFound = errorPage(404, 'No such page', 'There is no page at this address.')
+export const notFound = errorPage(404, 'No such page', 'There is no page at this address.')
 
 async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<SiteResponse> {
   const { store } = pages
   const [section, name, part, ...more] = path
   if (more.length > 0) return notFound
-  if (section === undefined) return listPage(pages, query)
+  if (section === undefined || (section === 'runs' && name === undefined)) return listPage(pages, query)
   if (section === 'blobs' && name !== undefined && part === undefined) return blobFile(store, name)
   if (section === 'runs' && name !== undefined) {
     const row = await rowOf(store, name)
@@ -87,6 +99,7 @@ async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<Si
   }
   if (name !== undefined) return notFound
   if (section === 'compare') return comparePage(pages, query, async (one) => (await rowOf(store, one))?.run)
+  if (section === 'recoveries') return recoveriesPage(pages, query)
   if (section === 'durations') return durationsPage(pages, query)
   return section === 'favicon.ico' ? { status: 204, type: 'image/x-icon', body: '' } : notFound
 }
@@ -135,7 +148,7 @@ async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
   return { type: 'application/octet-stream', body: content, saveAs: digest }
 }
 
-const failurePage = (error: unknown): SiteResponse =>
+const failurePage = (error: unknown): Page =>
   error instanceof StoreError
     ? errorPage(503, 'The record cannot be read', error.message)
     : errorPage(500, 'Internal error', 'This is a bug in Quorate. Please report it with the site’s log.')

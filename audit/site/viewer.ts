@@ -8,5 +8,5 @@ export type MaySee = (kind: RunKind) => boolean
 export async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
   const all = await store.runKinds()
   const among = all.filter(maySee)
-  return { ...store, runs: (query) => store.runs({ ...query, among }) }
+  return { ...store, runs: (query) => store.runs({ ...query, among: query?.among?.filter(maySee) ?? among }) }
 }

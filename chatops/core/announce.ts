@@ -85,12 +85,14 @@ async function announce(
 
 async function isNews(
   { files }: GatewayParts,
-  run: RunSummary & Pick<RunSnapshot, 'ending'>,
+  run: RunSummary & Pick<RunSnapshot, 'ending' | 'status'>,
 ): Promise<boolean> {
   const { phase, runbook, by = '' } = run
   const [{ roles }, whyNot] = await Promise.all([files.policy(), readPermissions({ files })])
   const people = [...new Set(Object.values(roles).flat())]
   if (people.every((person) => whyNot(person, 'look', chatTargetOf(run)) !== undefined)) return false
+  // Whoever has made a start that was refused at once has seen that already.
+  if (!run.open && run.status?.run.hash === '' && run.thread === undefined && !isSchedule(by)) return false
   if (phase !== undefined && ['waiting', 'failed', 'aborted', 'rolledBack'].includes(phase)) return true
   if (runbook === incidentWorkflow)
     return run.ending?.phase !== 'done' || run.ending.result.outputs['repeats'] !== true

@@ -1,7 +1,8 @@
 import type { Json } from '../../dsl/program/program.ts'
 import type { PlanPin } from '../../workflows/contract/run-api.ts'
-import type { Line, Message } from '../message/message.ts'
+import type { Message } from '../message/message.ts'
 import type { ChatPlace } from './platform.ts'
+import type { Line } from '../../views/run/lines.ts'
 
 /** The data that a gateway stores between two events, by kind and key. Kinds and fields are part of the store's format. */
 export interface Collections {
@@ -17,6 +18,8 @@ export interface Collections {
   readonly shown: number
   /** The ids of the threads of topics, by room and topic. */
   readonly topic: string
+  /** The answered questions that are the first messages of such threads, by the id of the message. */
+  readonly root: readonly Line[]
 }
 
 /** A request to run or plan a runbook. */

@@ -122,9 +122,22 @@ export class Follower {
       if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, 'news')
       if (status !== undefined)
         await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')
+      if (place.topic === id) await this.#showOutcome(place, `${id}/end/${placeKey(place)}`, end)
       this.shown(run)
       followedRuns.drop(key)
     }
+  }
+
+  /** A room shows only the first message of an incident's thread, so that gets the outcome. */
+  async #showOutcome(place: ChatPlace, endKey: string, end: Message): Promise<void> {
+    const { messenger, platformStore } = this.#gateway
+    const [{ thread }, posted] = [messenger.locate(place), platformStore.posted(endKey)]
+    if (thread === undefined || (typeof posted === 'object' && posted.id === thread)) return
+    const lines = [
+      ...end.lines.slice(0, 1),
+      ...(platformStore.kept('root').get(thread) ?? end.lines.slice(1)),
+    ]
+    await messenger.edit({ room: place.room }, thread, { lines }, 'news')
   }
 }
 

@@ -5,7 +5,7 @@ import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type ChatCommand, parse } from '../message/grammar.ts'
 import { giveHint, guessCommand } from './hint.ts'
-import { showHelp, showRunbooks, showRuns, show, showStatus } from './look.ts'
+import { showHelp, showRunbooks, showRuns, show, showStatus, showDetails } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, eventText } from './platform.ts'
 import { answerDraft, findDraft, findDraftInRoom, givesUp, requestRun, submitForm } from './draft.ts'
@@ -99,6 +99,8 @@ async function execute(gateway: Gateway, caller: Caller, command: ChatCommand): 
       return showRuns(gateway, caller, command.cluster)
     case 'show':
       return show(gateway, caller, command.run)
+    case 'details':
+      return showDetails(gateway, caller, command.run)
     case 'help':
     case 'runbooks':
     case 'enrol':

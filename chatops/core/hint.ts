@@ -1,11 +1,13 @@
 import { didYouMean } from '../../dsl/util/near.ts'
 import { isAnswerWord, parse, usages } from '../message/grammar.ts'
-import { text } from '../message/message.ts'
 import { type Caller, reply } from './caller.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { findOffer } from './offer.ts'
 import { type ChatEvent, isHere } from './platform.ts'
 import { isAskedIn } from './questions.ts'
+import { text, code } from '../../views/run/lines.ts'
+import type { Message } from '../message/message.ts'
+import { nearestCommand } from '../message/nearest.ts'
 
 /**
  * Answers a text that does not begin with a mention, if it seems to be meant for the bot. Such a text never decides
@@ -49,7 +51,7 @@ export async function guessCommand(
   gateway: Gateway,
   caller: Caller,
   said: string,
-): Promise<string | undefined> {
+): Promise<Message | string | undefined> {
   const words = said.toLowerCase().split(/[^\p{L}\d._-]+/u)
   const [first = ''] = words
   const awaited = awaitedWord(gateway, caller, said)
@@ -59,12 +61,19 @@ export async function guessCommand(
     (didYouMean(first, Object.keys(usages)) !== undefined && first !== 'stop')
   )
     return undefined
-  const cluster = Object.keys((await gateway.files.inventory())?.clusters ?? {}).find((name) =>
-    words.includes(name.toLowerCase()),
-  )
-  const runbooks = [...(await gateway.files.programs()).keys()]
-  const runbook = runbooks.find((name) => words.some((word) => name === word || name === `etcd-${word}`))
-  if (runbook !== undefined) return meant(`run ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}`)
+  const { clusters = {} } = (await gateway.files.inventory()) ?? {}
+  const cluster = Object.keys(clusters).find((name) => words.includes(name.toLowerCase()))
+  const nearest =
+    first === 'stop'
+      ? undefined
+      : nearestCommand(said, [...(await gateway.files.programs()).values()], clusters)
+  if (nearest !== undefined)
+    return {
+      lines: [
+        text(`Nothing was started. The nearest runbook is “${nearest.title}”. To use it, say:`),
+        text(code(`@quorate ${nearest.command}`)),
+      ],
+    }
   if (words.includes('stop')) return meant('pause RUN" or "cancel RUN')
   const asksHow = words.some((word) => /^(wrong|ok|okay|down|health|healthy|broken|up|how)$/.test(word))
   return asksHow || cluster !== undefined ? meant(`status ${cluster ?? ''}`.trim()) : undefined

@@ -3,9 +3,10 @@ import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { selectable } from '../../dsl/program/select-hosts.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
-import { type Line, linesOf, type Message, text, title } from '../message/message.ts'
+import type { Message } from '../message/message.ts'
 import type { Field } from './platform.ts'
 import type { GatewayFiles } from './gateway-files.ts'
+import { type Line, linesOf, text, title } from '../../views/run/lines.ts'
 
 type Inventory = Awaited<ReturnType<GatewayFiles['inventory']>>
 

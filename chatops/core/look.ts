@@ -1,6 +1,5 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { brokenText } from './gateway-files.ts'
-import { stateWords } from '../../client/phase-words.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
 import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { inspection } from '../../dsl/policy/permit.ts'
@@ -13,10 +12,13 @@ import { findAllowedRun } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { usages } from '../message/grammar.ts'
 import { isRequired } from './inputs.ts'
-import { item, type Line, linesOf, type Message, text, title } from '../message/message.ts'
+import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
 import type { ChatEvent } from './platform.ts'
 import { runMessage } from '../message/run-message.ts'
+import { item, type Line, linesOf, text, title } from '../../views/run/lines.ts'
+import { stateWords } from '../../views/run/run.ts'
+import { detailsMessage } from '../message/question-message.ts'
 
 const MOST_RUNS = 15
 
@@ -58,6 +60,18 @@ export async function show(gateway: Gateway, caller: Caller, named: string | und
   const status = await reply(gateway, event, message, 'status')
   const { room, thread = status } = event.place
   gateway.follower.follow({ run: run.id, status, place: { room, thread } }, message)
+}
+
+/** Shows the whole question of a run. */
+export async function showDetails(
+  gateway: Gateway,
+  caller: Caller,
+  named: string | undefined,
+): Promise<void> {
+  const run = await findAllowedRun(gateway, caller, 'look', named)
+  const waiting = run?.open ? run.status?.view.waiting : undefined
+  if (run)
+    await reply(gateway, caller.event, waiting ? detailsMessage(waiting) : `${run.id} asks nothing now.`)
 }
 
 /** Shows the status of a cluster with a run of `etcd-inspect`. */

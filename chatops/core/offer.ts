@@ -9,9 +9,10 @@ import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { PlanOffer, RunRequest } from './collections.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { isAskedIn } from './questions.ts'
-import { plainMessage, text } from '../message/message.ts'
+import { plainMessage } from '../message/message.ts'
 import { planMessage } from '../message/plan-message.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { text } from '../../views/run/lines.ts'
 
 /** Plans a request and shows the plan. A plan that can be run is offered with yes and no. */
 export async function offerPlan(

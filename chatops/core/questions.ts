@@ -7,7 +7,8 @@ import { findDeciders } from './mentions.ts'
 import { plainMessage } from '../message/message.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { answeredMessage, askedLines, questionMessage, questionTitle } from '../message/question-message.ts'
+import { answeredMessage, questionMessage, questionTitle } from '../message/question-message.ts'
+import { questionView } from '../../views/run/question.ts'
 
 /** Shows the question that a run asks now, and closes its earlier questions. */
 export async function updateQuestions(
@@ -63,7 +64,7 @@ export async function showQuestion(
   if (status === undefined || waiting === undefined) return
   const { ask = 0, failure } = waiting
   const key = `${keyOf(run, place)}${occasion}`
-  const message = questionMessage(waiting, id)
+  const message = questionMessage(waiting, id, run.consoleLink)
   const posted = platformStore.posted(key)
   if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices)
   // Stored before it is posted, so that it can be answered even if the gateway is killed in between.
@@ -75,7 +76,7 @@ export async function showQuestion(
     place,
     shownMs: Date.now(),
     title: questionTitle(waiting),
-    asked: askedLines(waiting),
+    asked: questionView(waiting).lead,
   })
   if (occasion !== '') await messenger.post(key, place, message)
   else await messenger.post(key, place, { ...message, mention: await findDeciders(gateway, run) }, 'news')
@@ -100,13 +101,12 @@ async function closeOthers(
   for (const { key, value } of closed) {
     const message = platformStore.posted(key)
     const answers = decisions?.filter(({ ask }) => ask === value.ask)
-    if (typeof message === 'object')
-      await messenger.edit(
-        value.place,
-        message.id,
-        answeredMessage(value.title, value.asked ?? [], answers),
-        'news',
-      )
+    const answered = answeredMessage(value.title, value.asked ?? [], answers)
+    if (typeof message === 'object') {
+      if (place.topic !== undefined && messenger.locate(place).thread === message.id)
+        platformStore.kept('root').put(message.id, answered.lines, Date.now() + 7 * 86_400_000)
+      await messenger.edit(value.place, message.id, answered, 'news')
+    }
     questions.drop(key)
   }
 }

@@ -1,14 +1,6 @@
-import {
-  cutLines,
-  inert,
-  legible,
-  type Line,
-  type Message,
-  type Span,
-  spanText,
-  text,
-} from '../message/message.ts'
+import { cutLines, inert, legible, type Message } from '../message/message.ts'
 import { signs } from './choices.ts'
+import { type Line, type Span, spanText, text } from '../../views/run/lines.ts'
 
 /** The content of an `m.room.message`, without its relations. */
 export interface Rendered {

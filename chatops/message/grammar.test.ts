@@ -57,7 +57,7 @@ test.each([
   ['aprove', /Did you mean "approve"\?/],
   ['runn etcd-backup', /Did you mean "run" or "runs"\?/],
   ['constructor', /Unknown command/],
-  ['hello there', /The commands are run, plan, runbooks, status/],
+  ['hello there', /Say "help" for the commands/],
   ['run', /The runbook is missing\. Write: run RUNBOOK/],
   ['run cluster=demo', /The runbook is missing/],
   ['run etcd-backup demo', /Unexpected argument "demo"\. Write: run RUNBOOK \[on CLUSTER\]/],

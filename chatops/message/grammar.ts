@@ -1,5 +1,5 @@
 import { decisionNames, type DecisionName } from '../../dsl/policy/decision-names.ts'
-import { didYouMean, listed } from '../../dsl/util/near.ts'
+import { didYouMean } from '../../dsl/util/near.ts'
 import { shortened } from '../../dsl/util/text.ts'
 
 /** A command, the same on every platform. */
@@ -12,7 +12,7 @@ export type ChatCommand =
     }
   /** The cluster can be left out when the person may look at only one. */
   | { readonly kind: 'status' | 'runs'; readonly cluster?: string | undefined }
-  | { readonly kind: 'show' | 'cancel'; readonly run?: string | undefined }
+  | { readonly kind: 'show' | 'details' | 'cancel'; readonly run?: string | undefined }
   | {
       readonly kind: 'decide'
       readonly decision: DecisionName
@@ -57,6 +57,7 @@ export const usages: Readonly<Record<string, Usage>> = {
   status: { usage: 'status [CLUSTER]', does: 'show the members, the leader and the problems of a cluster' },
   runs: { usage: 'runs [CLUSTER]', does: 'list current and past runs' },
   show: { usage: 'show [RUN]', does: 'show the status of a run, and follow it here' },
+  details: { usage: 'details [RUN]', does: 'show the evidence and the terms of the question of a run' },
   approve: {
     usage: 'approve [RUN] [ask=N] [COMMENT]',
     does: 'approve what a run asks; ask=N names the question, as in every answer',
@@ -104,6 +105,7 @@ export function parse(text: string): Parsed {
     case 'runs':
       return parseOne(name, rest, (cluster) => ({ kind: name, cluster }))
     case 'show':
+    case 'details':
     case 'cancel':
       return parseOne(name, rest, (run) => ({ kind: name, run }))
     case 'runbooks':
@@ -146,7 +148,7 @@ const invalid = (problem: string): Parsed => ({ ok: false, message: `${problem} 
 
 function unknownCommand(word: string): Parsed {
   const known = Object.keys(usages)
-  const hint = didYouMean(word, known) ?? `The commands are ${listed(known)}.`
+  const hint = didYouMean(word, known) ?? 'Say "help" for the commands, or "runbooks".'
   return invalid(`Unknown command "${shortened(word, 60)}". ${hint}`)
 }
 

@@ -1,4 +1,5 @@
 import { answerNames } from '../../dsl/policy/decision-names.ts'
+import { type Line, lineText, type Span, spanText, text } from '../../views/run/lines.ts'
 
 /**
  * A chat message without the markup of any platform. Every text in it is data: an adapter renders it so that nothing
@@ -11,20 +12,6 @@ export interface Message {
   /** Accounts that the platform notifies (`ChatEvent.by.id`). */
   readonly mention?: readonly string[]
 }
-
-/** A `title` is bold, an `item` has a bullet, and a `block` keeps its columns in a fixed-width font. */
-export interface Line {
-  readonly kind: 'text' | 'title' | 'item' | 'block'
-  readonly spans: readonly Span[]
-}
-
-export type Span =
-  | string
-  | { readonly kind: 'strong'; readonly text: string }
-  /** A name or a command, in a fixed-width font. */
-  | { readonly kind: 'code'; readonly text: string }
-  /** `url` comes from the gateway's own settings: the Temporal UI or a report. */
-  | { readonly kind: 'link'; readonly text: string; readonly url: string }
 
 /** An answer on a button or a reaction. The same word can be typed instead. */
 export interface Choice {
@@ -40,14 +27,6 @@ export const choiceWords = ['yes', 'no', ...answerNames.filter((name) => name !=
 
 export type ChoiceWord = (typeof choiceWords)[number]
 
-export const title = (...spans: readonly Span[]): Line => ({ kind: 'title', spans })
-export const text = (...spans: readonly Span[]): Line => ({ kind: 'text', spans })
-export const item = (...spans: readonly Span[]): Line => ({ kind: 'item', spans })
-
-/** Joins lines and lists of lines, and leaves out the missing ones. */
-export const linesOf = (...parts: readonly (Line | readonly Line[] | undefined | false)[]): readonly Line[] =>
-  parts.flatMap((part) => part || [])
-
 /** A message of plain text; each line of the text becomes a line of the message. */
 export const plainMessage = (written: string): Message => ({
   lines: written.split('\n').map((line) => text(line)),
@@ -55,11 +34,6 @@ export const plainMessage = (written: string): Message => ({
 
 /** The message as plain text, for notifications and logs. */
 export const plainText = ({ lines }: Message): string => lines.map(lineText).join('\n')
-
-export const lineText = ({ kind, spans }: Line): string =>
-  `${kind === 'item' ? '• ' : ''}${spans.map(spanText).join('')}`
-
-export const spanText = (span: Span): string => (typeof span === 'string' ? span : span.text)
 
 export const withText = (span: Span, text: string): Span =>
   typeof span === 'string' ? text : { ...span, text }

@@ -1,54 +1,49 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
+import { code, item, type Line, linesOf, type Span, text, title } from '../../views/run/lines.ts'
+import { questionView } from '../../views/run/question.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
-import type { DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
-import { markdownLines } from './markdown.ts'
-import { type Choice, item, type Line, linesOf, type Message, text, title } from './message.ts'
-import { textLines } from './run-message.ts'
+import type { Waiting } from '../../workflows/contract/ports.ts'
+import type { Choice, Message } from './message.ts'
 
-/** A question of a run, with the answers it accepts. */
-export function questionMessage(waiting: Waiting, run: string): Message {
-  const { approval, terms = [], note = '', withheld, offers, anew, takesBack } = waiting
-  const typed = approval?.typed
-  const named = waiting.ask === undefined ? run : `${run} ask=${waiting.ask}`
+/** A question of a run, with the answers it accepts. `consoleUrl` is the run's page. */
+export function questionMessage(waiting: Waiting, run: string, consoleUrl?: string): Message {
+  const { lead, how, choices } = questionView(waiting)
+  const { approval: { typed } = {}, offers, ask, needsAsk } = waiting
+  const named = ask === undefined ? run : `${run} ask=${ask}`
+  const details: readonly Span[] =
+    consoleUrl === undefined
+      ? ['More: ', code('details')]
+      : [{ kind: 'link', text: 'Details', url: consoleUrl }]
   return {
     lines: linesOf(
       title(questionTitle(waiting)),
-      askedLines(waiting),
-      note !== '' && textLines(note),
-      terms.map((term) => item(term)),
-      offers.includes('retry') && anew !== undefined && item(`retry starts this again: ${anew}`),
-      offers.includes('rollback') && takesBack.length > 0 && item(`rollback undoes: ${takesBack.join('; ')}`),
-      approval === undefined &&
-        Object.entries(withheld).map(([kind, why]) => item(`${kind} is not possible: ${why}`)),
-      typed !== undefined &&
-        text('To confirm it, say to me: ', { kind: 'code', text: `confirm ${named} type="${typed}"` }),
-      waiting.needsAsk &&
-        text(`To answer in words, name the question: `, { kind: 'code', text: `${offers[0]} ${named}` }),
-      offers.includes('answer') &&
-        text('To answer, say to me: ', { kind: 'code', text: `answer ${named} VALUE` }),
+      lead,
+      text(`${how} `, ...details),
+      typed !== undefined && text('Say to me: ', code(`confirm ${named} type="${typed}"`)),
+      needsAsk && text('To answer in words, name the question: ', code(`${offers[0]} ${named}`)),
+      offers.includes('answer') && text('To answer, say to me: ', code(`answer ${named} VALUE`)),
     ),
-    choices: offers
-      // A text that has to be typed cannot be clicked.
-      .filter((kind) => kind !== 'answer')
-      .filter((kind) => kind !== 'confirm' || typed === undefined)
-      .map((kind) =>
-        approval?.request && kind === 'confirm' ? { word: kind, label: 'Start it' } : choiceOf(kind),
-      ),
+    // A text that has to be typed cannot be clicked.
+    choices: choices.flatMap(({ kind, label, isDangerous }): readonly Choice[] =>
+      kind === 'answer' || (kind === 'confirm' && typed !== undefined)
+        ? []
+        : [{ word: kind, label, ...(isDangerous && { danger: true }) }],
+    ),
   }
 }
 
-/** What a question is about. These lines stay when it is answered. */
-export const askedLines = ({ approval, failure }: Waiting): readonly Line[] =>
-  approval === undefined
-    ? textLines(`${failureTexts[failure.kind]}: ${failure.message}`)
-    : markdownLines(approval.markdown)
-
-export function questionTitle({ approval, failure }: Waiting): string {
-  if (approval === undefined) return `✖ ${failure.summary} waits for a decision`
-  const guard = approval.overrides === undefined ? '' : `OVERRIDE OF THE GUARD "${approval.overrides}": `
-  return `✋ ${guard}${failure.summary}`
+/** The answer to `details`. */
+export function detailsMessage(waiting: Waiting): Message {
+  const { lead, evidence, terms, choices } = questionView(waiting)
+  const effects = choices.map(({ label, effect }) => item(`${label}: ${effect}`))
+  return {
+    lines: [title(questionTitle(waiting)), ...(evidence.length > 0 ? evidence : lead), ...effects, ...terms],
+  }
 }
+
+export const questionTitle = (waiting: Waiting): string =>
+  `${waiting.approval ? '✋' : '✖'} ${questionView(waiting).title}`
 
 /** A question with the decisions that answered it. Without `decisions`, nobody could tell them. */
 export function answeredMessage(
@@ -69,12 +64,6 @@ export function answeredMessage(
   return { lines: [title(question), ...asked, ...lines.map((line) => text(`→ ${line}`))] }
 }
 
-const failureTexts = {
-  failed: 'It failed',
-  unknown: 'It may or may not have taken effect',
-  refused: 'It was refused',
-} as const
-
 const decidedTexts: Readonly<Partial<Record<string, string>>> = {
   approve: 'approved',
   reject: 'rejected',
@@ -84,22 +73,4 @@ const decidedTexts: Readonly<Partial<Record<string, string>>> = {
   skip: 'skipped',
   rollback: 'rolled back',
   abort: 'aborted',
-}
-
-type Clickable = Exclude<DecisionKind, 'answer'>
-
-const choiceOf = (kind: Clickable): Choice => ({
-  word: kind,
-  label: labels[kind],
-  ...(kind === 'abort' || kind === 'rollback' ? { danger: true } : {}),
-})
-
-const labels: Readonly<Record<Clickable, string>> = {
-  approve: 'Approve',
-  reject: 'Reject',
-  confirm: 'It is done',
-  retry: 'Retry',
-  skip: 'Skip',
-  rollback: 'Roll back',
-  abort: 'Abort',
 }

@@ -1,21 +1,26 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
-import { lockLabel } from '../../dsl/program/lock.ts'
-import { stateWords } from '../../client/phase-words.ts'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { availabilityLines } from '../../views/availability.ts'
-import { bytesText, elapsed } from '../../dsl/util/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
-import { besideRecovery, recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { reportPage } from '../../views/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/util/json.ts'
-import { shortened } from '../../dsl/util/text.ts'
-import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
-import { item, type Line, linesOf, type Message, type Span, text, title } from './message.ts'
-import { withFindingCodes } from '../../views/diagnosis.ts'
+import type { StepView } from '../../workflows/contract/ports.ts'
+import { type Message, withText } from './message.ts'
+import { item, type Line, linesOf, type Span, text, title, spanText } from '../../views/run/lines.ts'
+import {
+  stateWords,
+  phaseLooks,
+  shareOf,
+  situationLines,
+  stepLooks,
+  stepNotes,
+  withCluster,
+} from '../../views/run/run.ts'
+import { resultLines } from '../../views/run/outputs.ts'
 
 /** The status of a run. It has no running clock, so that it needs an edit only when something has changed. */
 export function runMessage(run: RunSnapshot): Message {
@@ -27,11 +32,11 @@ export function runMessage(run: RunSnapshot): Message {
   return {
     lines: linesOf(
       title(
-        `${signs[phase]} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
+        `${phaseLooks[phase].sign} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
       ),
       stepLines(run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
-      open && waitLines(run),
+      waitLines(run),
       text(...linkSpans(run)),
     ),
   }
@@ -64,11 +69,10 @@ export function endMessage(
         textLines(
           `${ending.message}${run.by ? `\nStarted by ${identityText({ ...run, by: run.by })}.` : ''}`,
         ),
-      recovery &&
-        recoveryFacts(recovery).map(([name, wording]) =>
-          item({ kind: 'strong', text: name }, `: ${wordingText(wording)}`),
-        ),
-      outputs && outputLines(recovery ? besideRecovery(outputs) : outputs),
+      resultLines(outputs, recovery).map((line) => ({
+        ...line,
+        spans: line.spans.map((span) => withText(span, inChat(spanText(span)))),
+      })),
       availability && availabilityLines(availability).map((line) => item(line)),
       text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
     ),
@@ -99,39 +103,8 @@ function incidentEnd(
   }
 }
 
-/** The title of a runbook, with the cluster that it works on. */
-export const withCluster = (title: string, cluster: string | undefined): string =>
-  cluster === undefined ? title : `${title} (${cluster})`
-
 const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
   withCluster(status?.title ?? runbook, cluster ?? lock)
-
-const signs: Readonly<Record<RunPhase, string>> = {
-  starting: '⏳',
-  queued: '⏳',
-  running: '▶️',
-  paused: '⏸️',
-  waiting: '✋',
-  rollingBack: '↩️',
-  done: '✅',
-  rolledBack: '↩️',
-  aborted: '❌',
-  cancelled: '❌',
-  failed: '❌',
-}
-
-const marks: Readonly<Record<StepStatus, string>> = {
-  pending: '○',
-  running: '●',
-  done: '✔',
-  rescued: '✔',
-  skipped: '✔',
-  notNeeded: '·',
-  failed: '✖',
-  waiting: '✖',
-  asking: '?',
-  undone: '↺',
-}
 
 const FINISHED_STEPS_SHOWN = 2
 
@@ -154,54 +127,36 @@ function stepLines({ status, progress: [progress], open }: RunSnapshot): readonl
 }
 
 function stepLine(step: StepView, progress?: ActionProgress): Line {
-  const { status, summary, startedMs, endedMs } = step
-  const notes = [
-    startedMs === undefined || endedMs === undefined ? '' : elapsed(endedMs - startedMs),
-    ...(progress === undefined ? [] : progressNotes(progress)),
-  ].filter((note) => note !== '')
-  return text(`${marks[status]} ${summary}${notes.length === 0 ? '' : `  (${notes.join(', ')})`}`)
-}
-
-function progressNotes({
-  text: note = '',
-  holds,
-  done,
-  total = 0,
-  unit,
-  attempt,
-}: ActionProgress): readonly string[] {
-  const amount = (value: number): string => (unit === 'bytes' ? bytesText(value) : String(value))
-  const share =
-    done === undefined || total <= 0
-      ? ''
-      : `${Math.min(100, Math.floor((100 * done) / total))} %, ${amount(done)} of ${amount(total)}`
-  // The text of a gate counts seconds.
-  return [holds ? 'holds' : note, share, attempt > 1 ? `attempt ${attempt}` : '']
-}
-
-/** Why an open run does not proceed, and which guards are overridden. */
-function waitLines({ status, phase, busy }: RunSnapshot): readonly Line[] {
-  if (status === undefined)
-    return phase === 'done' || busy
-      ? []
-      : [text('No worker answers for this run. It continues when one does.')]
-  const { paused, queuedBehind, cancelRequested, view } = status
-  return linesOf(
-    view.overrides?.map(({ guard, by, summary }) =>
-      text(`⚠️ Overridden: the guard "${guard}" at "${summary}", approved by ${by}`),
-    ),
-    paused &&
-      text(`Paused by ${identityText(paused)} at ${clock(paused.sinceMs)}. Say "resume" to continue.`),
-    queuedBehind &&
-      text(
-        `Waits for the lock of ${lockLabel(queuedBehind)}, which ${queuedBehind.run} of ${queuedBehind.by} holds.`,
-      ),
-    cancelRequested && text('Cancelled: the run ends before its next step.'),
+  const notes = stepNotes({ ...step, note: '' }, progress && progressText(progress))
+  return text(
+    `${stepLooks[step.status].sign} ${step.summary}${notes.length === 0 ? '' : `  (${notes.join(', ')})`}`,
   )
 }
 
-const linkSpans = ({ id, link }: RunSnapshot): readonly Span[] => [
+function progressText(progress: ActionProgress): string {
+  const { text: note = '', holds, attempt } = progress
+  const share = shareOf(progress)
+  // The text of a gate counts seconds.
+  return [
+    holds ? 'holds' : note,
+    share && `${share.percent} %, ${share.amounts}`,
+    attempt > 1 && `attempt ${attempt}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+}
+
+function waitLines({ status, phase, busy, open }: RunSnapshot): readonly Line[] {
+  if (status !== undefined)
+    return linesOf(situationLines(status, open), open && status.paused && text('Say "resume" to continue.'))
+  return phase === 'done' || busy || !open
+    ? []
+    : [text('No worker answers for this run. It continues when one does.')]
+}
+
+const linkSpans = ({ id, link, consoleLink }: RunSnapshot): readonly Span[] => [
   { kind: 'code', text: id },
+  ...(consoleLink === undefined ? [] : ['  ', { kind: 'link', text: 'Console', url: consoleLink } as const]),
   ...(link === undefined ? [] : ['  ', { kind: 'link', text: 'Temporal UI', url: link } as const]),
 ]
 
@@ -213,7 +168,7 @@ function reportSpan(run: string, auditUrl: string | undefined): Span {
 const MOST_LINES = 12
 
 /** The first lines of a text, and how many are left out. */
-export function textLines(written: string): readonly Line[] {
+function textLines(written: string): readonly Line[] {
   const lines = written.trimEnd().split('\n')
   const more = lines.length - MOST_LINES
   return linesOf(
@@ -221,21 +176,6 @@ export function textLines(written: string): readonly Line[] {
     more > 0 && text(`… ${more} more lines`),
   )
 }
-
-/** The outputs of a run. Empty ones are left out, and a list has a line for each element. */
-const outputLines = (outputs: Readonly<Record<string, Json>>): readonly Line[] =>
-  Object.entries(withFindingCodes(outputs)).flatMap(([name, value]): readonly Line[] => {
-    const label: Span = { kind: 'strong', text: name }
-    if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return []
-    if (Array.isArray(value) && value.every((one) => typeof one === 'string'))
-      return [item(label), { kind: 'block', spans: [value.slice(0, MOST_LINES).map(inChat).join('\n')] }]
-    // The next step of etcd-inspect. Its other fields are for programs.
-    const { command } = recordOf(value)
-    if (name === 'next' && typeof command === 'string')
-      return command === '' ? [] : [item(label, ': ', { kind: 'code', text: inChat(command) })]
-    const written = typeof value === 'string' ? value : JSON.stringify(value)
-    return [item(label, ': ', shortened(written, 300))]
-  })
 
 /** Rewrites the commands of the terminal in a text as people say them to the bot. */
 const inChat = (written: string): string =>

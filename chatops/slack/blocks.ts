@@ -5,14 +5,12 @@ import {
   cutLines,
   inert,
   legible,
-  type Line,
   type Message,
   plainText,
-  type Span,
-  spanText,
   withText,
 } from '../message/message.ts'
 import { userOf } from './account.ts'
+import { type Line, type Span, spanText } from '../../views/run/lines.ts'
 
 type RichText = types.RichTextBlock
 type Part = types.RichTextBlockElement

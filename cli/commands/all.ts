@@ -32,6 +32,7 @@ import { down, up } from './up.ts'
 import { test } from './test.ts'
 import { version } from './version.ts'
 import { worker } from './worker.ts'
+import { serve } from './serve.ts'
 
 /** All commands, in the order of `quorate help all`. */
 export const commands: readonly Command[] = [
@@ -39,6 +40,7 @@ export const commands: readonly Command[] = [
   up,
   orLocal('lists', down),
   worker,
+  serve,
   doctor,
   newCommand,
   lint,

@@ -4,7 +4,6 @@ import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
 import { roomIn, table } from '../view/table.ts'
-import { timelineLines } from '../view/timelines.ts'
 import { plainLine } from '../view/terminal.ts'
 
 export const backups: Command = {
@@ -58,6 +57,7 @@ means that a place did not answer, or that something is broken.`,
     if (flags.on('json')) terminal.out(JSON.stringify({ clusters }, null, 2))
     else {
       terminal.out(rows.length > 0 ? table(head, rows, roomIn(terminal)) : 'No backup was found.')
+      const { timelineLines } = await import('../../views/timelines.ts')
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
           for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(plainLine(line))

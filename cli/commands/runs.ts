@@ -5,7 +5,7 @@ import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { limitOf } from '../flag-values.ts'
 import { roomIn, table } from '../view/table.ts'
-import { stateWords } from '../../client/phase-words.ts'
+import { stateWords } from '../../views/run/run.ts'
 
 export const runs: Command = {
   name: 'runs',

@@ -30,7 +30,7 @@ export const show: Command = {
         return exitCodes.done
       }
       const { columns } = terminal.size()
-      const options = { columns, colour: terminal.colour, now: Date.now() }
+      const options = { columns, colour: terminal.colour, now: Date.now(), details: true }
       const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
       terminal.out([...renderView(run, options), ...decisions].join('\n'))
       return exitCodes.done

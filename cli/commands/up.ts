@@ -137,7 +137,7 @@ function keepLocal(place: LocalPlace, invocation: Invocation): Promise<ExitCode>
 
 /** The settings with which the bot uses a stack. */
 async function settingsOf(
-  { temporal, lab, recordUrl }: Stack,
+  { temporal, lab, recordUrl, consoleUrl }: Stack,
   environment: NodeJS.ProcessEnv,
 ): Promise<NodeJS.ProcessEnv> {
   const { onlyServer } = await import('../stack/worker-process.ts')
@@ -145,6 +145,7 @@ async function settingsOf(
     ...onlyServer(environment, temporal.address),
     QUORATE_INVENTORY: lab.inventory,
     QUORATE_TEMPORAL_UI: temporal.uiUrl,
+    QUORATE_CONSOLE_URL: consoleUrl,
     QUORATE_AUDIT_URL: setting(environment, 'QUORATE_AUDIT_URL') ?? recordUrl,
   }
 }
@@ -214,6 +215,7 @@ export async function keepUp({ stack, command, chat, invocation, signal }: Keepi
   const up: Up = {
     ...announcement(command, stack, stack.lab.inventory, invocation.environment),
     etcd: stack.etcdVersion,
+    consoleLogin: stack.consoleLogin,
     ...(chat !== undefined && { chat }),
     next: nextMove(inventory, stack.lab.cluster),
     others: Object.keys(inventory.clusters).filter((name) => name !== stack.lab.cluster),
@@ -248,11 +250,12 @@ function nextMove({ clusters }: Inventory, cluster: string): NonNullable<Up['nex
 
 function tryNext(
   environment: NodeJS.ProcessEnv,
-  { etcd, uiUrl, address, namespace, inventory, state, next, others = [], recordUrl, chat }: Up,
+  { etcd, uiUrl, address, namespace, inventory, state, next, others = [], recordUrl, consoleLogin, chat }: Up,
 ): string {
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
-  const places = `  Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
+  const places = `  Console                  ${consoleLogin ?? 'quorate serve'}
+  Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
   Runbooks in the browser  ${runPage({ base: uiUrl, namespace }, catalogueId('quorate'))}
   Reports in the browser   ${recordUrl ?? 'quorate audit serve'}
   Inventory                ${inventory}

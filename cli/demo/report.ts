@@ -2,9 +2,9 @@ import type { RunSnapshot } from '../../client/run.ts'
 import type { DowntimeFigures } from '../../lab/downtime.ts'
 import type { WritesVerification, WriterFigures } from '../../lab/writer.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { phaseWords } from '../../client/phase-words.ts'
 import { styled } from '../view/terminal.ts'
 import { allEqual, type DemoClusterState, hashText } from './cluster-state.ts'
+import { phaseLooks } from '../../views/run/run.ts'
 
 /** The measurements of the demo. If one is missing, the demo has failed. */
 export interface DemoFigures {
@@ -54,7 +54,7 @@ export function findings(figures: DemoFigures): readonly DemoFinding[] {
     {
       name: 'the run',
       held: run?.ending?.phase === 'done',
-      text: run === undefined ? 'was not found' : `${run.id} ${phaseWords[run.phase ?? 'starting']}`,
+      text: run === undefined ? 'was not found' : `${run.id} ${phaseLooks[run.phase ?? 'starting'].word}`,
     },
     {
       name: 'same member',

@@ -5,12 +5,12 @@ import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
 import { whyUndecryptable } from '../../activities/etcd/backup/age.ts'
-import { readRepository, type Repository } from '../../activities/etcd/backup/repository.ts'
-import { findRanges, type RestorableRange } from '../../activities/etcd/changes/ranges.ts'
-import type { TimelineView } from '../view/timelines.ts'
+import { readRepository } from '../../activities/etcd/backup/repository.ts'
+import { findRanges } from '../../activities/etcd/changes/ranges.ts'
 import { byPreference, describeBackups } from '../../activities/etcd/backup/view.ts'
 import { findLatestPoint } from '../../activities/etcd/changes/point.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { timelineViews } from '../../activities/etcd/changes/timelines.ts'
 
 /** Asks the places of some clusters from this machine. `latest` is null without a continuous backup or a snapshot. */
 export async function readBackups(inventory: Inventory, names: readonly string[], verify: boolean) {
@@ -55,36 +55,4 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
     stop.abort()
     await environment.close()
   }
-}
-
-/** Those of the cluster come first, the earliest on top. */
-function timelineViews({ lineage, backups }: Repository, ranges: readonly RestorableRange[]): TimelineView[] {
-  const own = lineage.eras.map(({ id }) => id).toReversed()
-  const timeOf = (ms: number) => new Date(ms).toISOString()
-  return [...new Set([...own, ...ranges.map(({ timeline }) => timeline)])].map((id) => {
-    const record = lineage.record(id)
-    const past = lineage.history.has(id) ? 'earlier' : 'abandoned'
-    return {
-      id,
-      members: [
-        ...new Set(
-          backups.flatMap(({ manifest }) => (lineage.timelineOf(manifest) === id ? manifest.member : [])),
-        ),
-      ],
-      state: lineage.isGuess
-        ? 'unknown'
-        : own.includes(id)
-          ? id === own.at(-1)
-            ? 'current'
-            : past
-          : 'other',
-      restore:
-        record?.origin === 'restore'
-          ? { at: timeOf(record.beganMs), parent: record.parent, revision: record.revision }
-          : null,
-      ranges: ranges
-        .filter(({ timeline }) => timeline === id)
-        .map(({ fromMs, untilMs }) => ({ from: timeOf(fromMs), until: timeOf(untilMs) })),
-    }
-  })
 }

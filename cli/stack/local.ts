@@ -138,7 +138,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   let connection: TemporalConnection | undefined
   let withdraw = (): void => undefined
   try {
-    const up = announcement('local', servers, inventory, environment)
+    let up = announcement('local', servers, inventory, environment)
     connection = await connectTo(environment, up, ownerKey(local))
     const open = await readOpenRuns(connection, local)
     forgetUnknown(session, open)
@@ -152,7 +152,19 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
         purpose === 'keeps'
           ? {}
           : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_OWNER: ownerKey(local).publicKey }
-      await servers.startWorker({ inventory, environment: { ...environment, ...brief }, signal })
+      const settings = { ...environment, ...brief }
+      up = {
+        ...up,
+        consoleLogin: await servers.startWorker({
+          inventory,
+          environment: settings,
+          signal,
+          owner: ownerKey(local),
+        }),
+      }
+      // The token stays out of logs.
+      if (purpose !== 'keeps' && terminal.keys)
+        say(`The console, while this command runs: ${up.consoleLogin}`)
       await untilAnswering(connection, open, signal)
       announce()
     }

@@ -33,11 +33,11 @@ export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): P
   }
 }
 
-/** Reserves the ports of Temporal's UI and of the record's pages: those of the last start, because kept runs link to them. */
+/** Reserves the ports of Temporal's UI, the record's pages and the console: those of the last start, because kept runs link to them. */
 export async function reservePagePorts(directory: string): Promise<PortLease> {
   const file = join(directory, 'ports')
   const last = await readFile(file, 'utf8').catch(() => '')
-  const lease = await allocatePorts(2, { preferred: last.match(/\b2\d{4}\b/g)?.map(Number) })
+  const lease = await allocatePorts(3, { preferred: last.match(/\b2\d{4}\b/g)?.map(Number) })
   await mkdir(directory, { recursive: true })
   await writeFile(file, `${lease.ports.join(' ')}\n`)
   return lease

@@ -16,6 +16,9 @@ import {
   type WorkerOptions,
   type WorkerProcess,
 } from './worker-process.ts'
+import { startConsole } from './console.ts'
+import type { SigningKey } from '../../client/signing.ts'
+import type { Archive } from '../../audit/record/archive.ts'
 
 export interface ServersOptions {
   /** Contains the logs, Temporal's database and the record. Two stacks cannot share it. */
@@ -36,7 +39,12 @@ export interface Servers {
   readonly record: string
   /** The address of the record's pages. */
   readonly recordUrl: string
-  startWorker(options: Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'>): Promise<void>
+  /** The console starts with the worker. */
+  readonly consoleUrl: string
+  /** Returns the link that logs in to the console. */
+  startWorker(
+    options: Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'> & { readonly owner?: SigningKey },
+  ): Promise<string>
   stopWorker: WorkerProcess['stop']
   /** Ends all processes and waits until they are gone. May be repeated. */
   stop(): Promise<void>
@@ -48,14 +56,20 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
   // The servers of a command that was killed take seconds to end, and two servers must not share a database.
   await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
   const pages = await reservePagePorts(directory)
-  const [uiPort = 0, sitePort = 0] = pages.ports
-  const started: { temporal?: TemporalServer; worker?: WorkerProcess; watch?: TemporalWatch; site?: Site } =
-    {}
+  const [uiPort = 0, sitePort = 0, consolePort = 0] = pages.ports
+  const started: {
+    temporal?: TemporalServer
+    worker?: WorkerProcess
+    watch?: TemporalWatch
+    site?: Site
+    console?: { stop(): Promise<void> }
+  } = {}
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
       // The worker ends first, so that it does not log errors about the others.
-      await Promise.all([started.worker?.stop(), started.watch?.stop(), started.site?.stop()])
+      await Promise.all([started.worker?.stop(), started.watch?.stop(), started.console?.stop()])
+      await started.site?.stop()
       await started.temporal?.stop()
       pages.release()
     })())
@@ -76,21 +90,39 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
     if (runs !== 'none') await prepareKeptRuns(temporal.address, runs)
     const record = join(directory, 'audit', 'record.db')
     const site = (started.site = await startSite(record, sitePort, temporal))
+    const consoleUrl = `http://127.0.0.1:${consolePort}/`
     started.watch = watchTemporal(temporal, say)
     return {
       temporal,
       directory,
       record,
       recordUrl: site.url,
-      async startWorker({ environment, ...options }) {
+      consoleUrl,
+      async startWorker({ environment, owner, ...options }) {
+        const { address, namespace, uiUrl } = temporal
+        const up = { address, namespace, uiUrl, inventory: options.inventory, state: directory }
+        const { token } = (started.console = await startConsole({
+          up,
+          port: consolePort,
+          store: site.store,
+          environment,
+          owner,
+          log: say,
+        }))
         started.worker = await startWorkerProcess({
           ...options,
           directory,
           address: temporal.address,
           mark: marks.worker,
-          environment: { QUORATE_AUDIT_URL: site.url, ...environment, QUORATE_TEMPORAL_UI: temporal.uiUrl },
+          environment: {
+            QUORATE_AUDIT_URL: site.url,
+            ...environment,
+            QUORATE_CONSOLE_URL: consoleUrl,
+            QUORATE_TEMPORAL_UI: uiUrl,
+          },
           say,
         })
+        return `${consoleUrl}?token=${token}`
       },
       stopWorker: async (impatience) => started.worker?.stop(impatience),
       stop,
@@ -104,7 +136,12 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
 /** Returns what other commands need to join the servers of this process. */
 export function announcement(
   command: Up['command'],
-  { temporal, directory, recordUrl }: Pick<Servers, 'temporal' | 'directory' | 'recordUrl'>,
+  {
+    temporal,
+    directory,
+    recordUrl,
+    consoleUrl,
+  }: Pick<Servers, 'temporal' | 'directory' | 'recordUrl' | 'consoleUrl'>,
   inventory: string,
   environment: NodeJS.ProcessEnv,
 ): Up {
@@ -120,6 +157,7 @@ export function announcement(
     inventory,
     state: directory,
     recordUrl,
+    consoleUrl,
     ...(runbooks !== '' && { runbooks }),
     ...(actions !== '' && { actions }),
   }
@@ -129,6 +167,7 @@ export function announcement(
 const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
 
 interface Site {
+  readonly store: Archive
   readonly url: string
   stop(): Promise<void>
 }
@@ -142,7 +181,7 @@ async function startSite(
   await (await openStore(record)).close()
   const store = await openStore(record, { readOnly: true })
   const { url, close } = await serveSite({ store, port, ui: { base, namespace } })
-  return { url, stop: () => close().then(() => store.close()) }
+  return { url, store, stop: () => close().then(() => store.close()) }
 }
 
 interface TemporalWatch {

@@ -24,6 +24,8 @@ export interface StackOptions {
 export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
   readonly lab: StackLab
   readonly etcdVersion: string
+  /** The link that logs in to the console. */
+  readonly consoleLogin: string
 }
 
 /**
@@ -66,8 +68,12 @@ export async function startStack({
     const servers = await starting
     // The lab ends with its worker, so no member has to come back first.
     const settings = { QUORATE_STOP_WAIT: '0s', ...environment }
-    await servers.startWorker({ inventory: lab.inventory, environment: settings, signal })
-    return { ...servers, lab, etcdVersion: version, stop }
+    const consoleLogin = await servers.startWorker({
+      inventory: lab.inventory,
+      environment: settings,
+      signal,
+    })
+    return { ...servers, lab, etcdVersion: version, consoleLogin, stop }
   } catch (error) {
     await stop()
     throw error

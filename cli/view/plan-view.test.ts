@@ -132,7 +132,7 @@ test('one that would be refused says where and why, and a locked cluster by whom
   )
   expect(lines).toContain('  ✖ look                                                    0.6 s')
   expect(lines.slice(-2)).toEqual([
-    'demo is locked now by the run r-1 (r) of bob, since 1970-01-01T00:00:00.000Z.',
+    'demo is locked now by the run r-1 (r) of bob, since 1970-01-01T00:00:00Z.',
     'It would be refused at “look”: One is down.',
   ])
 })

@@ -1,9 +1,10 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { availabilityLines } from '../../views/availability.ts'
-import { elapsed } from '../../dsl/util/duration.ts'
 import { type MemberStatus, standingInOneLine, standingText } from '../../dsl/inventory/member-status.ts'
-import { fitted, hanging, plainLine, type Style, styled } from './terminal.ts'
+import { fitted, hanging, plainLine, styled } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
+import { memberView } from '../../views/run/run.ts'
+import { toneStyles } from './view-lines.ts'
 
 export interface MemberOptions extends LineOptions {
   readonly now: number
@@ -36,45 +37,18 @@ const widthsOf = (members: readonly MemberStatus[]): Widths => ({
 })
 
 function memberLine(member: MemberStatus, widths: Widths, { columns, colour, now }: MemberOptions): string {
-  const [mark, style] = markOf(member)
+  const { sign: mark, word, tone } = memberView(member, now)
+  const style = toneStyles[tone]
   const name = fitted(plainLine(member.name), widths.name).padEnd(widths.name)
   const host = fitted(plainLine(member.host), widths.host).padEnd(widths.host)
   const left = `${name}  ${host}  `
-  const state = stateOf(member, now)
+  const state = plainLine(word)
   const room = columns - 4 - left.length
   const text =
     room >= 12
       ? `${left}${styled(fitted(state, room), member.healthy ? 'dim' : style, colour)}`
       : fitted(`${name.trimEnd()} ${state}`, columns - 4)
   return `  ${styled(mark, style, colour)} ${text}`
-}
-
-function markOf({
-  healthy,
-  reachable,
-  serves,
-  isLearner,
-}: MemberStatus): readonly [mark: string, style: Style] {
-  if (healthy) return ['✔', 'green']
-  if (reachable && isLearner) return ['○', 'yellow']
-  return serves === 'unknown' ? ['?', 'yellow'] : ['✖', 'red']
-}
-
-/** Under load, members are always some entries behind. A smaller number is not shown. */
-const NOTEWORTHY_LAG = 100
-
-function stateOf(member: MemberStatus, now: number): string {
-  const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
-  if (!reachable) {
-    const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
-    const reason = why.replace(/^.* (does not answer|rejects the request): /, '')
-    const state = member.serves === 'no' ? 'unreachable' : 'unknown'
-    return plainLine(`${state}${lasted}${reason === '' ? '' : `: ${reason}`}`)
-  }
-  const role = isLeader ? 'leads' : isLearner ? 'learner' : ''
-  const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''
-  const text = [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
-  return plainLine(text)
 }
 
 /** Returns the availability of the cluster. It is one line while the run is open, and has all details afterwards. */

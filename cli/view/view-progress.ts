@@ -1,6 +1,7 @@
 import type { ActionProgress } from '../../client/run.ts'
-import { bytesText, elapsed } from '../../dsl/util/duration.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
 import { fitted, plainLine, styled } from './terminal.ts'
+import { amountOf, shareOf } from '../../views/run/run.ts'
 
 /** Returns the progress of an action for the line of its step. If the total is known, `progressBar` shows it too. */
 export function progressText([current]: readonly ActionProgress[]): string {
@@ -16,23 +17,20 @@ export function progressBar(
   [current]: readonly ActionProgress[],
   { columns, colour }: { readonly columns: number; readonly colour: boolean },
 ): string | undefined {
-  const { done, total, perSecond, leftMs } = current ?? {}
-  if (current === undefined || done === undefined || total === undefined || total <= 0) return undefined
-  const share = Math.max(0, Math.min(1, done / total))
+  const share = current && shareOf(current)
+  if (current === undefined || share === undefined) return undefined
+  const [{ perSecond, leftMs }, { percent, amounts }] = [current, share]
   const figures = [
-    `${String(Math.floor(share * 100)).padStart(3)} %`,
-    `${amountOf(current, done)} of ${amountOf(current, total)}`,
+    `${String(percent).padStart(3)} %`,
+    amounts,
     ...(perSecond === undefined ? [] : [`${amountOf(current, Math.round(perSecond))}/s`]),
-    ...(leftMs === undefined || share === 1 ? [] : [`${elapsed(leftMs)} left`]),
+    ...(leftMs === undefined || percent === 100 ? [] : [`${elapsed(leftMs)} left`]),
   ].join('  ')
   const width = Math.min(WIDEST, columns - figures.length - 2)
   if (width < NARROWEST) return styled(fitted(figures.trimStart(), columns), 'dim', colour)
-  const full = Math.round(share * width)
+  const full = Math.round((percent * width) / 100)
   return `${styled('█'.repeat(full), 'cyan', colour)}${styled(`${'░'.repeat(width - full)}  ${figures}`, 'dim', colour)}`
 }
 
 const WIDEST = 30
 const NARROWEST = 8
-
-const amountOf = ({ unit }: ActionProgress, amount: number): string =>
-  unit === 'bytes' ? bytesText(amount) : String(amount)

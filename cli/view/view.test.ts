@@ -114,12 +114,12 @@ describe('a run as lines', () => {
       'The snapshot of a**b is old.',
       '',
       '- 3 writes are lost',
-      '',
+      'Approve or reject.',
       'Waiting for an approval for 5.0 s:',
       '  quorate approve kfwtz  approve and continue; --comment TEXT is recorded',
-      '  quorate reject kfwtz   reject: the step fails with your --comment TEXT',
+      '  quorate reject kfwtz   decline, so the step fails; --comment TEXT is recorded',
       '  quorate abort kfwtz    end the run and leave everything as it is',
-      '  rollback is not possible: nothing was done',
+      '  quorate show kfwtz     see the details first',
     ])
   })
 
@@ -168,7 +168,10 @@ describe('a run as lines', () => {
     expect(renderView(waiting, options).slice(2)).toEqual([
       '  ✖ etcd-1: stop etcd                                       failed, waits  0.9 s',
       '',
-      'etcd-1: stop etcd may or may not have taken effect: the connection broke',
+      'etcd-1: stop etcd may or may not have taken effect',
+      'the connection broke',
+      'A rollback undoes the changes so far.',
+      'Retry, roll back or abort.',
       'Waiting for a decision for 5.0 s:',
       '  quorate retry kfwtz     retry the step',
       '  quorate rollback kfwtz  undo, in this order: etcd-1: start etcd on h1 again;',
@@ -185,7 +188,7 @@ describe('a run as lines', () => {
         { phase: 'paused', steps: [] },
         { paused: { by: 'bob', reason: 'lunch', sinceMs: NOW - 60_000 } },
       ),
-      says: 'Paused by bob (unverified) 1 min 00 s ago: lunch',
+      says: 'Paused by bob (unverified) at 1970-01-01T00:00:40Z: lunch',
     },
     {
       why: 'queued behind another run',
@@ -203,7 +206,7 @@ describe('a run as lines', () => {
           },
         },
       ),
-      says: 'Waiting for the lock of demo. other-run of eve has held it for 3.0 s.',
+      says: 'Waiting for the lock of demo. other-run of eve has held it since\n1970-01-01T00:01:37Z.',
     },
     {
       why: 'no worker',

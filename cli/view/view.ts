@@ -1,32 +1,32 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { stateWords } from '../../client/phase-words.ts'
 import type { RunSnapshot } from '../../client/run.ts'
-import { besideRecovery, recoveryFacts, wordingText } from '../../views/recovery.ts'
+import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
+import type { RunPhase, StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
-import { fitted, hanging, plainLine, type Style, styled, wrapped } from './terminal.ts'
+import { fitted, hanging, plainLine, styled, wrapped } from './terminal.ts'
 import { availabilityView, memberLines } from './view-members.ts'
 import type { ViewOptions } from './view-options.ts'
 import { outputLines } from './view-outputs.ts'
 import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
+import { stateWords, phaseLooks, situationLines, stepLooks, stepNotes } from '../../views/run/run.ts'
+import { toneStyles, writeLines } from './view-lines.ts'
+import { shortId } from './short-id.ts'
 
 /** Returns a run as lines for people: its state, its steps, and the commands that decide if it waits. */
 export function renderView(run: RunSnapshot, options: ViewOptions): readonly string[] {
-  const head = [...headLines(run, options), ...overrideLines(run, options)]
+  const head = headLines(run, options)
   const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
   const tail = [
     ...memberLines(run, { ...options, brief }),
     ...(run.open ? availabilityView(run, options) : []),
+    ...situationView(run, options),
     ...waitingLines(run, options),
     ...silenceLines(run, options),
     ...endLines(run, options),
     ...recoveryView(run, options),
-    ...(run.status?.untold ?? []).flatMap(({ channel, reason }) =>
-      wrapped(`Warning: ${channel} was not notified: ${reason}`, options.columns),
-    ),
     ...(run.open ? [] : availabilityView(run, options)),
   ]
   const room =
@@ -39,39 +39,16 @@ const ROOMY_ROWS = 20
 
 /** Returns a step as a line with its mark, status, duration and note. */
 export function stepLine(step: StepView, progress: string, options: ViewOptions): string {
-  const { status, depth, summary, note } = step
-  const [mark, style, word] = marks[status]
-  // The question of a waiting step is shown in full below the steps.
-  const shortNote = status === 'waiting' || status === 'asking' ? '' : plainLine(note ?? '')
-  const notes = [word, timeOf(step, options.now), progress, shortNote]
-    .filter((part) => part !== '')
+  const { status, depth, summary } = step
+  const { sign, tone } = stepLooks[status]
+  const notes = stepNotes(step, progress, options.now)
+    .map((note) => plainLine(note))
     .join('  ')
   const isDim = status === 'pending' || status === 'notNeeded'
-  return stepRow({ depth, mark: [mark, style], summary, isDim, notes }, stepColumns, options)
+  return stepRow({ depth, mark: [sign, toneStyles[tone]], summary, isDim, notes }, stepColumns, options)
 }
 
 const stepColumns: StepColumns = { notesAt: 62, leastSummary: 24, leastNotes: 12 }
-
-const marks: Readonly<Record<StepStatus, readonly [mark: string, style: Style, word: string]>> = {
-  pending: ['○', 'dim', ''],
-  running: ['●', 'cyan', ''],
-  done: ['✔', 'green', ''],
-  rescued: ['✔', 'yellow', 'rescued'],
-  skipped: ['·', 'yellow', 'skipped'],
-  notNeeded: ['·', 'dim', 'not needed'],
-  failed: ['✖', 'red', 'failed'],
-  waiting: ['✖', 'red', 'failed, waits'],
-  asking: ['?', 'yellow', 'waits for an answer'],
-  undone: ['↺', 'yellow', 'undone'],
-}
-
-function timeOf({ status, startedMs, endedMs, untilMs }: StepView, now: number): string {
-  if (startedMs === undefined || status === 'notNeeded') return ''
-  if (status === 'running' && untilMs !== undefined)
-    return `${elapsed(now - startedMs)} of ${elapsed(untilMs - startedMs)}`
-  if (status === 'running') return elapsed(now - startedMs)
-  return endedMs === undefined ? '' : elapsed(endedMs - startedMs)
-}
 
 function headLines(
   run: RunSnapshot,
@@ -85,8 +62,10 @@ function headLines(
   return [
     styled(fitted(run.id, columns), 'bold', colour),
     // A cut link would not work.
-    ...(run.link === undefined ? [] : [styled(run.link, 'dim', colour)]),
-    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, phaseStyles[phase], colour)}`,
+    ...[run.link, ...(isBrief ? [] : [run.consoleLink])].flatMap((link) =>
+      link ? styled(link, 'dim', colour) : [],
+    ),
+    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[phaseLooks[phase].tone], colour)}`,
     ...(isBrief || !run.by
       ? []
       : [
@@ -99,31 +78,13 @@ function headLines(
   ]
 }
 
-/** Returns a warning for each guard that a person overrode. It stays until the run ends, and is in its result. */
-function overrideLines({ status, ending }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
-  const ended = ending?.phase === 'done' ? ending.result.overrides : undefined
-  return (status?.view.overrides ?? ended ?? []).flatMap(({ guard, by, comment, summary, refusal }) =>
-    wrapped(
-      plainLine(
-        `! OVERRIDDEN: the guard "${guard}" at "${summary}", approved by ${by}${comment === '' ? '' : ` (${comment})`}. It had refused: ${refusal}`,
-      ),
-      columns,
-    ).map((line) => styled(line, 'red', colour)),
-  )
-}
-
-const phaseStyles: Readonly<Record<RunPhase, Style>> = {
-  starting: 'dim',
-  queued: 'yellow',
-  running: 'cyan',
-  paused: 'yellow',
-  waiting: 'red',
-  rollingBack: 'yellow',
-  done: 'green',
-  rolledBack: 'yellow',
-  aborted: 'red',
-  cancelled: 'yellow',
-  failed: 'red',
+/** A warning stays until the run ends, and is in its result. */
+function situationView({ id, open, status, ending }: RunSnapshot, options: ViewOptions): readonly string[] {
+  const ended = { view: { overrides: (ending?.phase === 'done' && ending.result.overrides) || [] } }
+  const lines = writeLines(situationLines(status ?? ended, open), options)
+  return lines.length === 0
+    ? []
+    : ['', ...lines, ...(open && status?.paused ? [`  quorate resume ${shortId(id)}`] : [])]
 }
 
 function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readonly string[] {
@@ -207,7 +168,7 @@ function recoveryView(
 function endLines({ ending, recovery }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
   if (ending === undefined) return []
   if (ending.phase !== 'done') {
-    const style = phaseStyles[ending.phase]
+    const style = toneStyles[phaseLooks[ending.phase].tone]
     return [
       '',
       ...ending.message
@@ -216,7 +177,6 @@ function endLines({ ending, recovery }: RunSnapshot, { columns, colour }: ViewOp
         .map((line) => styled(line, style, colour)),
     ]
   }
-  const { outputs } = ending.result
-  const lines = outputLines(recovery ? besideRecovery(outputs) : outputs, columns)
+  const lines = outputLines(ending.result.outputs, columns, recovery)
   return lines.length === 0 ? [] : ['', ...lines]
 }

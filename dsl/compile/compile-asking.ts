@@ -110,6 +110,7 @@ function compileQuestion(
 ): Question | undefined {
   const message = childOf(map, 'message')
   if (message === undefined) return undefined
+  const brief = childOf(map, 'brief')
   const expiresMs = compilePause(context, map, 'expires')
   const remindMs = compilePause(context, map, 'remind')
   if (map && literalMs(remindMs) >= literalMs(expiresMs))
@@ -119,6 +120,7 @@ function compileQuestion(
     })
   return {
     message: compileTemplate(context, message).template,
+    ...(brief && { brief: compileTemplate(context, brief).template }),
     ...(by !== undefined && { by: [by].flat() }),
     ...(expiresMs !== undefined && { expiresMs }),
     ...(remindMs !== undefined && { remindMs }),

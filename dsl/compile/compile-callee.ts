@@ -9,8 +9,8 @@ import {
   type Callee,
   type Compiler,
 } from './compiler.ts'
-import { checkValue, expectedValue } from '../program/inputs.ts'
-import type { InputSpec } from '../program/input-spec.ts'
+import { checkValue } from '../program/inputs.ts'
+import { type InputSpec, expectedValue } from '../program/input-spec.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { ownFields, withOutputs, type StepBody, type CompileContext } from './step-site.ts'

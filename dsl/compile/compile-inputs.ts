@@ -44,7 +44,7 @@ function whyNoOutput({ shared }: Compiler, { type, of }: InputSource, inPart: bo
 
 /** Compiles the declaration of an input, or of the answer to a question. */
 export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource): InputSpec {
-  const { type, description, pattern, values, of } = source
+  const { type, description, pattern, values, of, pick } = source
   const defaultNode = childOf(node, 'default')
   checkKeys(compiler, node, source)
   if (type === 'duration')
@@ -61,6 +61,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     ...bound(compiler, node, type, 'max'),
     ...(values !== undefined && { values }),
     ...(of !== undefined && { of }),
+    ...(pick !== undefined && { pick }),
   }
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }
@@ -73,6 +74,8 @@ function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): voi
   if (type === 'enum' && values === undefined) reject('type', 'An enum needs "values".', 'MISSING')
   if (type !== 'enum' && values !== undefined) reject('values', 'Only an enum can have "values".')
   if (pattern !== undefined && type !== 'string') reject('pattern', 'Only a string can have a "pattern".')
+  if (source.pick !== undefined && type !== 'string' && type !== 'list')
+    reject('pick', 'Only a string or a list can have "pick".')
   if (source.required === true && source.default !== undefined)
     reject('required', 'An input with a default is optional. Remove "required" or "default".')
   if (type === 'secret' && source.default !== undefined)

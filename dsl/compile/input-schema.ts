@@ -19,6 +19,10 @@ export const inputSchema = z.strictObject({
     .optional(),
   max: numberOrText.describe('The maximum, as for `min`.').optional(),
   values: z.array(z.string()).min(1).describe('The values of an enum.').optional(),
+  pick: z
+    .enum(['host', 'member', 'time'])
+    .describe('For a string or a list: what the form of the console offers to choose.')
+    .optional(),
   of: z.string().describe('For the type output, which only a part can have: the action.').optional(),
 })
 

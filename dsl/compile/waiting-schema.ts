@@ -9,6 +9,13 @@ import { durationRule } from '../util/duration.ts'
 export const durationTemplate = z.string({ error: durationRule })
 
 const question = {
+  brief: z
+    .string()
+    .min(1)
+    .describe(
+      'What people read first, in a few short lines: what is wrong, what will be done, what is lost, and whether that can be undone. The message is then shown on request.',
+    )
+    .optional(),
   by: oneOrMoreRoles
     .describe("The role in the worker's policy that may answer, or several roles. Default: everybody.")
     .optional(),

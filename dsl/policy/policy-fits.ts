@@ -8,13 +8,15 @@ import { everyStep } from '../program/every-step.ts'
 import { runOptionsKey } from '../program/run-options.ts'
 import type { Program } from '../program/program.ts'
 import { isQuestion } from '../program/program.ts'
+import { withGroupsFilled } from './vouched.ts'
 
 /** Explains, one sentence for each step, which questions of a program nobody could answer. */
 export function unanswerable(
   program: Program,
-  policy: Policy | undefined,
+  given: Policy | undefined,
   requester: string,
 ): readonly string[] {
+  const policy = given && withGroupsFilled(given)
   return everyStep(program.steps).flatMap((step) => {
     if (!isQuestion(step)) return []
     const { key, by } = step
@@ -52,7 +54,7 @@ export function mayCause({ actions, steps }: Program, harm: HarmKind): boolean {
 
 /** Explains which questions and requirements of a run too few people have the permission to answer. */
 export function unanswerableByRules(
-  policy: Policy,
+  given: Policy,
   {
     program,
     by: requester,
@@ -61,6 +63,7 @@ export function unanswerableByRules(
   target: RunTarget,
   inventory: RuledInventory,
 ): readonly string[] {
+  const policy = withGroupsFilled(given)
   const peopleOf = (roles: readonly string[]) => roles.flatMap((role) => policy.roles[role] ?? [])
   const deciders = (roles: readonly string[]) =>
     peopleOf(roles).filter(

@@ -23,6 +23,8 @@ import { nodeAt, type YamlNode } from '../yaml/yaml-node.ts'
 export interface Policy {
   /** People by role. */
   readonly roles: Readonly<Record<string, readonly string[]>>
+  /** The groups of an identity provider by role. They count through a signer with `roles`. */
+  readonly groups?: Readonly<Record<string, readonly string[]>>
   /** Roles by decision. Everybody may make the decisions that are missing here. */
   readonly decisions: Readonly<Partial<Record<DecisionName, readonly string[]>>>
   /** The signers whose signatures are valid, by name. Never empty. */
@@ -54,6 +56,8 @@ export interface Signer {
   readonly key: string
   /** The people for whom the signer may sign. Default: everybody. */
   readonly people?: readonly string[] | undefined
+  /** The roles that the signer may vouch for. Its people have no others. */
+  readonly roles?: readonly string[] | undefined
 }
 
 const person = z.string().regex(/^\S(.{0,198}\S)?$/, {
@@ -82,15 +86,30 @@ const signer = z.strictObject({
       'The people for whom the signer may sign: the owner of a personal key. Default: everybody, as a gateway needs.',
     )
     .optional(),
+  roles: z
+    .array(roleName)
+    .min(1)
+    .describe(
+      'The roles that the signer may vouch for, as the console does after a login. Its people have no others.',
+    )
+    .optional(),
 })
 
 export const policySchema = z.strictObject({
   roles: z
     .record(
       roleName,
-      z.array(person).min(1).describe('People: `ada` on every machine, `ada@laptop` only on this one.'),
+      z
+        .array(person)
+        .describe(
+          'People: `ada` on every machine, `ada@laptop` only on this one. A role with groups needs none.',
+        ),
     )
     .describe('The people by role. Steps refer to roles with `by`.'),
+  groups: z
+    .record(roleName, z.array(z.string().min(1).max(300)).min(1).max(100))
+    .describe('The groups of the identity provider that give each role in the console.')
+    .optional(),
   decisions: z
     .strictObject(Object.fromEntries(decisionNames.map((name) => [name, decisionRoles])))
     .describe(
@@ -163,7 +182,7 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
 
 /** Fills in the defaults. */
 function policyFrom(given: z.output<typeof policySchema>): Policy {
-  const { roles, signers, chat, allow, require, emergency, aliases, requireAsk } = given
+  const { roles, groups, signers, chat, allow, require, emergency, aliases, requireAsk } = given
   const { unsigned = signers && 'refuse', requesterApproves = signers && false } = given
   return {
     roles,
@@ -176,6 +195,7 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
     ...(signers !== undefined && { signers }),
     ...(unsigned !== undefined && { unsigned }),
     ...(requesterApproves !== undefined && { requesterApproves }),
+    ...(groups && { groups }),
     ...(allow && { allow }),
     ...(require && { require }),
     ...(emergency !== undefined && { emergency: [emergency].flat() }),
@@ -186,12 +206,16 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
 }
 
 function unknownRoles(source: Source, root: YamlNode, policy: Policy): readonly Problem[] {
-  const { roles, decisions, chat = {}, emergency = [] } = policy
+  const { roles, decisions, chat = {}, emergency = [], groups = {}, signers = {} } = policy
   const named = [
     ...Object.entries(decisions).flatMap(([name, needed]) =>
       needed.map((role) => ({ role, path: ['decisions', name] })),
     ),
     ...Object.keys(chat).map((role) => ({ role, path: ['chat', role] })),
+    ...Object.keys(groups).map((role) => ({ role, path: ['groups', role] })),
+    ...Object.entries(signers).flatMap(([name, one]) =>
+      (one.roles ?? []).map((role) => ({ role, path: ['signers', name, 'roles'] })),
+    ),
     ...emergency.map((role) => ({ role, path: ['emergency'] })),
     ...(['allow', 'require'] as const).flatMap((key) =>
       (policy[key] ?? []).flatMap((rule, at) =>
@@ -218,11 +242,23 @@ function unsignable(source: Source, root: YamlNode, { signers, unsigned }: Polic
 }
 
 /** Finds keys that contradict each other, or that give one person two identities. */
-function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles }: Policy) {
+function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles, groups = {} }: Policy) {
   const found = (is: boolean, path: readonly string[], message: string) => (is ? [{ path, message }] : [])
   const keys = Object.entries(signers)
   const people = new Set([...Object.values(roles).flat(), ...Object.keys(aliases)].map(personOf))
   return [
+    ...Object.entries(roles).flatMap(([role, { length }]) =>
+      found(
+        length === 0 && !Object.hasOwn(groups, role),
+        ['roles', role],
+        `roles.${role} needs people, or an entry under "groups".`,
+      ),
+    ),
+    ...found(
+      !allow && Object.keys(groups).length > 0,
+      ['groups'],
+      'Groups need rules under "allow", or everybody who logs in could start every run.',
+    ),
     ...found(!!allow && !!chat, ['chat'], '"allow" applies to chat rooms too. Move these rules there.'),
     ...found(
       !!emergency && keys.length === 0,

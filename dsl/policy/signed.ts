@@ -9,18 +9,23 @@ export interface Signature {
   readonly signer: string
   /** The time of signing. */
   readonly atMs: number
+  /** The roles that the signer vouches for. */
+  readonly roles?: readonly string[]
   /** Ed25519, base64. */
   readonly value: string
 }
 
 /** Each kind of statement has a format of its own, so that a signature counts for one purpose only. */
 export interface SignedStatement {
-  readonly format: 'quorate-decision/1' | 'quorate-start/1' | 'quorate-alert/1'
+  readonly format: 'quorate-decision/1' | 'quorate-start/1' | 'quorate-alert/1' | 'quorate-session/1'
 }
 
 /** The text that the client signs and the worker verifies: canonical JSON in ASCII. */
-export const signedText = (statement: SignedStatement, { signer, atMs }: Omit<Signature, 'value'>): string =>
-  canonicalText({ ...statement, signer, atMs }).replaceAll(
+export const signedText = (
+  statement: SignedStatement,
+  { signer, atMs, roles }: Omit<Signature, 'value'>,
+): string =>
+  canonicalText({ ...statement, signer, atMs, ...(roles && { roles }) }).replaceAll(
     /[^ -~]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )

@@ -1,8 +1,7 @@
 import { bytesText, durationText, parseBytes } from '../util/duration.ts'
 import { isJsonList, type Json } from '../util/json.ts'
 import { shortened } from '../util/text.ts'
-import type { InputSpec, InputType } from './input-spec.ts'
-import { type CheckedValue, checkValue, expectedValue } from './inputs.ts'
+import { expectedValue, type InputSpec, type InputType } from './input-spec.ts'
 
 /** The types of inputs that a person can be asked for. */
 export const answerTypes = [
@@ -40,21 +39,6 @@ export function checkChoices(
   if (odd === undefined) return { ok: true, values }
   const message = `has ${shortened(JSON.stringify(odd), 60)}, which nobody could type: a value is one line of 1 to ${longestAnswer} characters, without blanks at its ends`
   return { ok: false, message }
-}
-
-/** Checks what a person has sent. No value means the default. The message is whole sentences. */
-export function checkAnswer(spec: InputSpec, sent: Json | undefined): CheckedValue {
-  const refused = (why: string): CheckedValue => ({ ok: false, message: `${why} The question stays open.` })
-  if (sent === undefined || sent === '')
-    return spec.default === undefined
-      ? refused(`The answer has no value. ${answerRule(spec)}`)
-      : { ok: true, value: spec.default }
-  // A person who answers 30 does not mean milliseconds, and 42 is the value "42" of an enum.
-  const isText =
-    spec.type === 'duration' ? typeof sent === 'number' : spec.type === 'enum' && Number.isSafeInteger(sent)
-  const checked = checkValue(spec, isText ? JSON.stringify(sent) : sent)
-  if (checked.ok) return checked
-  return refused(`${shortened(JSON.stringify(sent), 60)} is not allowed. ${answerRule(spec)}`)
 }
 
 /** `The answer is an integer, at least 1, at most 5. The default is 2.` */

@@ -1,4 +1,5 @@
 import type { Json } from '../util/json.ts'
+import { listed } from '../util/near.ts'
 
 export const inputTypes = [
   'string',
@@ -36,6 +37,32 @@ export interface InputSpec {
   readonly min?: number
   readonly max?: number
   readonly values?: readonly string[]
+  /** For a string or a list: what the console offers to choose. It restricts nothing. */
+  readonly pick?: 'host' | 'member' | 'time'
   /** For an `output`: the action. */
   readonly of?: string
+}
+
+export const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
+  string: 'a string',
+  integer: 'an integer',
+  boolean: 'true or false',
+  duration: 'a duration with its unit, such as 10s or 1m30s',
+  bytes: 'a size such as 64MiB or 10GB (or a number of bytes)',
+  enum: 'one of its values',
+  list: 'a list of strings',
+  map: 'a map of strings, or a text such as a=1,b=2',
+  cluster: 'the name of a cluster',
+  member: 'the name of a member',
+  host: 'the name of a host',
+  hosts: 'hosts, groups or labels with commas between them, such as web-1,web-2 or role=web,zone=a',
+  snapshot: 'the name of a snapshot',
+  secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
+  output: 'the output of an action',
+}
+
+/** Describes the values that an input accepts, for messages. */
+export function expectedValue(spec: InputSpec): string {
+  if (spec.of !== undefined) return `the output of ${spec.of}`
+  return spec.type === 'enum' ? `one of ${listed(spec.values ?? [])}` : expectedValues[spec.type]
 }

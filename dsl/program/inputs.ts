@@ -3,7 +3,7 @@ import { amountText, parseBytes, parseDuration } from '../util/duration.ts'
 import { type InputProblem, type InputSpecs, type KnownNames, unknownNames } from './input-names.ts'
 import { isRecord, own, type Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
-import type { InputSpec } from './input-spec.ts'
+import { expectedValue, expectedValues, type InputSpec } from './input-spec.ts'
 import { selectable, type SelectableHosts, selectHosts } from './select-hosts.ts'
 
 export type CheckedInputs =
@@ -179,30 +179,6 @@ function mapOf(raw: unknown): Json | undefined {
     typeof value === 'string' ? [[key, value]] : [],
   )
   return texts.length === Object.keys(raw).length ? Object.fromEntries(texts) : undefined
-}
-
-const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
-  string: 'a string',
-  integer: 'an integer',
-  boolean: 'true or false',
-  duration: 'a duration with its unit, such as 10s or 1m30s',
-  bytes: 'a size such as 64MiB or 10GB (or a number of bytes)',
-  enum: 'one of its values',
-  list: 'a list of strings',
-  map: 'a map of strings, or a text such as a=1,b=2',
-  cluster: 'the name of a cluster',
-  member: 'the name of a member',
-  host: 'the name of a host',
-  hosts: 'hosts, groups or labels with commas between them, such as web-1,web-2 or role=web,zone=a',
-  snapshot: 'the name of a snapshot',
-  secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
-  output: 'the output of an action',
-}
-
-/** Describes the values that an input accepts, for messages. */
-export function expectedValue(spec: InputSpec): string {
-  if (spec.of !== undefined) return `the output of ${spec.of}`
-  return spec.type === 'enum' ? `one of ${listed(spec.values ?? [])}` : expectedValues[spec.type]
 }
 
 function shown(raw: unknown): string {

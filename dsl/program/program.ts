@@ -195,6 +195,8 @@ export interface CallStep extends StepBase {
 export interface Question {
   /** Markdown. */
   readonly message: Template
+  /** What people read first. The message is then shown on request. */
+  readonly brief?: Template
   /** Roles that may answer. Everybody may by default. */
   readonly by?: readonly string[]
   /** The step fails if nobody has answered after so many milliseconds. */

@@ -61,7 +61,7 @@ test('the schema of policies contains all decisions', () => {
   const { roles, decisions } = recordOf(policyJsonSchema()['properties'])
   expect(recordOf(roles)).toMatchObject({
     type: 'object',
-    additionalProperties: { type: 'array', minItems: 1 },
+    additionalProperties: { type: 'array' },
   })
   expect(Object.keys(recordOf(recordOf(decisions)['properties']))).toEqual([...decisionNames])
 })

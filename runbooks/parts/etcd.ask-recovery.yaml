@@ -9,7 +9,7 @@ inputs:
   approved: { type: boolean, default: false }
 steps:
   - id: consent
-    name: '${{ inputs.choice.planned ? "undo all later writes" : "recover (way: " + inputs.choice.way + ")" }}'
+    name: '${{ inputs.choice.planned ? "undo all later writes" : inputs.choice.way == "start" ? "start the members" : "recover from a " + inputs.choice.way }}'
     approve:
       inAdvance: inputs.approved
       covers:
@@ -17,6 +17,7 @@ steps:
         source: ${{ inputs.question.loss.source }}
         revision: ${{ inputs.question.loss.revision }}
         knownRevision: ${{ inputs.question.loss.knownRevision }}
+      brief: ${{ inputs.question.brief }}
       message: |
         ${{ inputs.question.problem }}
 
@@ -28,5 +29,4 @@ steps:
     always:
       - if: outcome in ["aborted", "cancelled"] && inputs.question.paths.size() > 0
         uses: snapshot.discard
-        with:
-          hosts: ${{ inputs.question.paths.keys() }}
+        with: { hosts: '${{ inputs.question.paths.keys() }}' }

@@ -57,8 +57,7 @@ steps:
         undo: snapshot.discard
       - id: checked
         uses: snapshot.verify
-        with:
-          sha256: ${{ steps.fetched.sha256 }}
+        with: { sha256: '${{ steps.fetched.sha256 }}' }
       - assert:
           - that: steps.checked.ok
             else: 'This snapshot cannot be used: ${{ steps.checked.why }}'

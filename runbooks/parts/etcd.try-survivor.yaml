@@ -24,6 +24,7 @@ steps:
   - name: choose between data that differs # The run cannot tell which data is right.
     if: steps.left.differ != "" && !inputs.choice.named
     approve:
+      brief: "The survivors have different data. Proposed: use that of ${{ steps.best.member }}, whose log is the longest. The others' own writes are then lost."
       message: >
         ${{ steps.left.differ }} The log of ${{ steps.best.member }} on ${{ steps.best.host }} is the longest, so the
         run would use its data. To use another member's data, reject this, roll back, and start again with `host`.

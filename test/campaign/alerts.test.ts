@@ -136,7 +136,7 @@ afterEach(async () => {
   for (const { id } of await open())
     await runWithId(world.connection, id).handle.terminate('its test is over')
   await until('no alert', async () => (await ask('alerts')).length === 0, 60_000)
-  // The next fault would go into the same thread.
+  // The next fault would count as the same one.
   await world.connection.client.workflow
     .getHandle('quorate-alerts/demo')
     .terminate('its test is over')
@@ -193,7 +193,10 @@ async function cureWithOneClick(runbook: string, fault: () => Promise<unknown>):
   // On a busy machine the diagnosis may come first.
   const first = proposal.thread ?? proposal.id
   expect((await said()).filter(({ thread }) => thread !== first)).toMatchObject([{ id: first }])
-  expect((await said()).filter(({ text }) => text.startsWith('✋'))).toHaveLength(1)
+  expect((await said()).filter(({ text }) => /^✋/m.test(text))).toHaveLength(1)
+  await until('the outcome in the root', async () =>
+    (await said()).some(({ id, text }) => id === first && text.startsWith('✅ Alert')),
+  )
   return end
 }
 
@@ -256,14 +259,15 @@ test('a false alert is answered once, and an alert that the diagnosis cannot jud
   expect(await runsSince(sinceMs)).toEqual(['quorateIncident'])
   await post(new Date().toISOString())
   await receiver.send(firing({ alertname: 'etcdHighFsyncDurations', cluster: 'demo' }))
-  expect(await heard(/can neither confirm nor refute etcdHighFsyncDurations/)).toMatchObject({
-    thread: answer.id,
-  })
+  const next = await heard(/can neither confirm nor refute etcdHighFsyncDurations/)
+  expect([answer.thread, next.thread]).toEqual([undefined, undefined])
 })
 
 test('a proposal is withdrawn when its alert resolves, and a viewer cannot accept it', async () => {
   await world.lab.kill('h3')
   const proposal = await heard(/run etcd-start-members\?/, 'approve')
+  await ada?.say('details', proposal.thread ?? proposal.id)
+  await heard(/h3: start etcd/)
   await bob?.choose(proposal.id, 'approve')
   await heard(/bob may not decide/)
   await world.lab.startHost('h3')
@@ -345,7 +349,7 @@ test('alerts about the quorum pass a silence, a terminated run loses its silence
   await run.handle.terminate('it stands in the way')
   await until('the silences to end', async () => (await silences()).length === 0, 30_000)
   await ada?.choose((await heard(/run etcd-recover\?/, 'approve')).id, 'approve')
-  await heard(/^✋ recover \(way: start\).*ada, who started the run, cannot approve it/s)
+  await heard(/^✋ start the members.*ada cannot approve/s)
   expect((await quorate('approve', 'etcd-recover')).out).toContain('Accepted')
   await heard(/^✅ Alert .*: demo is healthy/)
 })

@@ -136,6 +136,11 @@ export function chatSuite(
         'run etcd-bakcup on demo',
         /no runbook "etcd-bakcup"\. Did you mean "etcd-backup"\?/,
       )
+      await answerTo(
+        ada,
+        'move etcd-1 to h4',
+        /Nothing was started.*run etcd-migrate-node on demo member=etcd-1 to=h4/s,
+      )
       await answerTo(ada, 'run ask-only on dmeo', /no cluster named "dmeo"; did you mean "demo"\?/)
       await answerTo(
         ada,
@@ -150,7 +155,7 @@ export function chatSuite(
       const plan = await answerTo(
         ada,
         'plan ask-only on demo',
-        /Ask, and do little.*asks the role operator: agree/s,
+        /Ask, and do little.*asks people: agree \(as operator\)/s,
       )
       expect(plan.choices).toEqual([])
       await answerTo(bob, 'run ask-only on demo', /bob may not start runs from a chat room/)
@@ -329,8 +334,12 @@ export function chatSuite(
             after,
             offers: 'approve',
           })
-          expect(proposal.text).toMatch(
+          expect(proposal.text).toMatch(/\?\netcd-3 is down.*Proposed: /s)
+          await ada?.say('details', proposal.thread ?? proposal.id)
+          await heardFrom(
+            stage,
             /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*2 of 3.*Plan: Start members.*start etcd on/s,
+            { after },
           )
           await grace?.choose(proposal.id, 'approve')
           await heardFrom(stage, /^✅ Alert etcdMembersDown: demo is healthy/, { after })
@@ -338,7 +347,9 @@ export function chatSuite(
             /etcdMembersDown|Start members/.test(text),
           )
           expect(new Set(ofAlert.map(({ id, thread = id }) => thread)).size).toBe(1)
-          expect(ofAlert.filter(({ text }) => text.startsWith('✋'))).toHaveLength(1)
+          const showsOutcome = ({ thread, text }: BotMessage) =>
+            thread === undefined && /^✅ Alert etcdMembersDown/.test(text)
+          await until('the outcome in the root', async () => (await stage.said()).some(showsOutcome))
           expect(await membersNow(world)).toHaveLength(3)
         } finally {
           await receiver.stop()

@@ -60,7 +60,7 @@ test('a run that waits tells, reminds, and resolves its alert when it is answere
     step: 'consent',
     url: expect.stringContaining(run.id),
     text: expect.stringMatching(
-      /waits for an approval.*Started by grace \(unverified\)\. The answers are: approve, reject/s,
+      /waits for an approval.*Approve or reject\. Started by grace \(unverified\)/s,
     ),
   })
   expect((await arrived(run.id, 'reminder'))?.text).toMatch(/has waited \d/)

@@ -188,7 +188,7 @@ describe('a plan changes nothing, and', () => {
     // Commands would bury the steps. The result has them.
     expect(currentDetails).not.toContain('sh -c')
     expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')
-    expect(lines).toContainEqual(expect.stringMatching(/^- after etcd-2 joins from h4/))
+    expect(lines).toContainEqual(expect.stringMatching(/^- after “etcd-2 joins from h4/))
     expect(made.verdict).toEqual({ kind: 'ready' })
     expect(made.by).toBe(world.connection.client.options.identity)
     for (const [id, input, message] of [

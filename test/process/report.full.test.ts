@@ -73,7 +73,7 @@ campaignTest(
     expect(abandoned.recovery?.source ?? abandoned.recovery?.resumed.latestMs).toBeUndefined()
     expect(abandoned.recovery?.resumed.earliestMs).toBeLessThan(figures.longestGapAtMs + figures.longestGapMs)
     expect(await printed('runs')).toMatch(new RegExp(`${ids[0]} +terminated`))
-    expect(await printed('show', ids[0] ?? '')).toMatch(/recover \(way: survivor\) +failed .* terminated/)
+    expect(await printed('show', ids[0] ?? '')).toMatch(/recover from a survivor +failed .* terminated/)
 
     expectOutage(report, figures)
     await expectClusterAsClientsSeeIt(report)

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import type { BackupView } from '../../activities/etcd/backup/view.ts'
-import type { TimelineView } from '../../cli/view/timelines.ts'
 import { approve } from '../hosts/decisions.ts'
 import { sampled, seed } from '../support/breadth.ts'
 import { restored, startFollower, untilStored } from '../support/changes.ts'
@@ -13,6 +12,7 @@ import { actionsOn, startLabActions } from '../support/lab-actions.ts'
 import { setBackup } from '../support/object-store.ts'
 import { eventually } from '../support/until.ts'
 import { startRun, startWorld } from '../support/world.ts'
+import type { TimelineView } from '../../views/timelines.ts'
 
 /** A random history with restores, gaps and compactions, while another cluster of the same name uses the same place. */
 

@@ -64,7 +64,12 @@ withBrowser('the Temporal UI as the only client', () => {
 
   /** Follows a link of the open page, and pastes the input that stands beside it. Returns the ID of the workflow. */
   async function start(link: string, edit: (input: string) => string): Promise<string> {
-    const anchor = details().getByRole('link', { name: link, exact: true })
+    const [verb = '', runbook = ''] = link.split(' ')
+    const inCatalogue = details()
+      .getByRole('listitem')
+      .filter({ hasText: `${runbook}: ` })
+      .getByRole('link', { name: verb, exact: true })
+    const anchor = details().getByRole('link', { name: link, exact: true }).or(inCatalogue)
     const input = await anchor.locator('xpath=following-sibling::code').innerText()
     const [form] = await Promise.all([page.context().waitForEvent('page'), anchor.click()])
     const editor = form.locator('[contenteditable=true]').first()
@@ -109,7 +114,9 @@ withBrowser('the Temporal UI as the only client', () => {
   test('a member is moved: from the catalogue to the plan, and from the plan to the run', async () => {
     await openDetails('quorate-START-HERE', /etcd-1 on h1/)
     await shot(page, 'ui-catalogue.png')
-    const plan = await start('Plan etcd-migrate-node', (input) => input)
+    const plan = await start('Plan etcd-migrate-node', (input) =>
+      JSON.stringify({ runbook: 'etcd-migrate-node', inputs: { ...JSON.parse(input), '@run': undefined } }),
+    )
     await runWithId(world.connection, plan).handle.result()
     await openDetails(plan, /It could run now/)
     await shot(page, 'ui-plan.png')
@@ -155,7 +162,7 @@ withBrowser('the Temporal UI as the only client', () => {
     expect(await run.handle.query('__stack_trace')).toMatch(/at .*decide/)
     await open(run.id)
     await page
-      .getByText(/WAITS FOR AN APPROVAL: recover \(way: survivor\)/)
+      .getByText(/WAITS FOR AN APPROVAL: recover from a survivor/)
       .first()
       .waitFor()
     await expect(

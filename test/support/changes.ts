@@ -22,6 +22,7 @@ export function startFollower(at: LabActions, told: string[] = [], inventory = (
     raise: (_problem, text) => told.includes(text) || told.push(text),
     resolve: () => undefined,
     isAlone: () => true,
+    isLocked: async () => false,
     takeSnapshot: () => at.act('etcd.backup').then(() => true),
   })
   return {

@@ -13,7 +13,11 @@ export interface ImportRule {
 
 export const rules: Readonly<Record<string, ImportRule>> = {
   dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js', 're2js'] },
-  views: { directories: ['dsl'], packages: ['zod'] },
+  views: {
+    directories: ['dsl'],
+    packages: ['zod'],
+    typesOf: ['workflows/contract/ports.ts', 'workflows/contract/run-api.ts', 'workflows/contract/plan.ts'],
+  },
   workflows: {
     directories: ['dsl', 'views'],
     packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves', 'fflate'],
@@ -60,8 +64,14 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/notices.ts',
     ],
   },
+  // The console reaches runs through the client, and shows the pages of the record.
+  console: {
+    directories: ['audit', 'client', 'dsl', 'views'],
+    typesOf: ['workflows/contract/ports.ts', 'workflows/contract/run-api.ts', 'workflows/contract/plan.ts'],
+  },
   cli: {
     directories: [
+      'console',
       'client',
       'chatops',
       'dsl',

@@ -90,8 +90,11 @@ function actionTitle(
   of: (template: Template) => string,
 ): string {
   const title = of({ kind: 'literal', value: action?.title ?? name })
-  const subject = action?.subject.map((field) => inputs[field]).find((template) => template !== undefined)
-  return subject === undefined ? title : `${of(subject)}: ${title}`
+  const subject = action?.subject
+    .flatMap((field) => inputs[field] ?? [])
+    .map((template) => of(template))
+    .find((text) => text !== '')
+  return subject === undefined ? title : `${subject}: ${title}`
 }
 
 function piecesOf(template: Template): readonly (string | Expression)[] {

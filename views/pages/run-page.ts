@@ -34,6 +34,10 @@ export const catalogueId = (taskQueue: string): string => `${taskQueue}-START-HE
 export const reportPage = (base: string, run: string): string =>
   `${base.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
 
+/** The URL of a run, or of the form of a runbook, in the console. With "" as its base it is a path. */
+export const consolePage = (base: string, kind: 'live' | 'runbooks' | 'plans', name: string): string =>
+  `${base.replace(/\/+$/, '')}/${kind}/${encodeURIComponent(name)}`
+
 /** The part of a Temporal query that leaves out the workflows that only serve runs. */
 export const withoutHelpers = [
   'quorateLock',

@@ -80,12 +80,13 @@ async function admitStart(
       requirements,
       digest: digestOfInputs(loaded),
     }
-    const { by, signer } = data
+    const { by, signer, roles } = data
     return {
       loaded: {
         ...checked,
         by,
         ...(signer !== undefined && { signer }),
+        ...(roles && { roles }),
         ...(isRequest && { isRequest }),
       },
       events: [
@@ -111,21 +112,24 @@ export const abilitiesToStart = (
   overrides: readonly string[],
 ): readonly Ability[] => (kind === 'plan' ? ['plan'] : overrides.length > 0 ? ['run', 'override'] : ['run'])
 
-type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'standing' | 'claimedBy' | 'rule' | 'parent'> & {
+type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'roles' | 'standing' | 'claimedBy' | 'rule' | 'parent'> & {
   readonly approval?: DecisionChecked
 }
 
 /** A schedule needs a standing grant, and its creator the permission to start the run. */
 function permitted(
   { starter: { policy, kind, overrides, isRequest }, target, inventory }: Applicant,
-  { by, signer, standing, person }: Pick<Starter, 'by' | 'signer' | 'standing' | 'person'>,
+  { by, signer, roles, standing, person }: Pick<Starter, 'by' | 'signer' | 'roles' | 'standing' | 'person'>,
 ): Origin {
   if (isRequest) return { by }
-  const subjects = [...(standing ? [{ standing }] : []), ...(person === undefined ? [] : [{ person }])]
+  const subjects = [
+    ...(standing ? [{ standing }] : []),
+    ...(person === undefined ? [] : [{ person, signer, roles }]),
+  ]
   const [rule] = subjects.map((subject) =>
     requirePermission(policy, subject, abilitiesToStart(kind, overrides), target, inventory),
   )
-  return { by, signer, standing, rule }
+  return { by, signer, roles, standing, rule }
 }
 
 /** A fleet starts its runbook once on each of its clusters. An incident plans, and starts what was approved. */
@@ -135,21 +139,21 @@ async function inherited({ ledger }: Authority, candidate: Applicant): Promise<O
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}
   const refusal = new InputError(`The ${admitted?.kind} that started this run was not admitted for it.`)
   if (!admitted || starter.overrides.length > 0) throw refusal
-  const { by, signer, standing, claimedBy, rule } = admitted
+  const { by, signer, roles, standing, claimedBy, rule } = admitted
   if (admitted.kind === 'fleet') {
     const isSame =
       loaded.hash === began?.hash && (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
     const isOwn =
       starter.kind === 'run' && isSame && admitted.target.clusters.some((name) => name === cluster)
     if (!isOwn || !(await ledger.claim({ parent, cluster }, run.key))) throw refusal
-    return { by, signer, standing, claimedBy, rule, parent }
+    return { by, signer, roles, standing, claimedBy, rule, parent }
   }
   if (!target.clusters.every((name) => admitted.target.clusters.includes(name))) throw refusal
   const starts = digestOf({ runbook: target.runbook, inputs: given })
   const approval = starter.kind === 'run' ? decisions.findLast((one) => one.starts === starts) : undefined
   if (approval && (await ledger.claim({ parent, update: approval.update }, run.key)))
     return {
-      ...permitted(candidate, { by: approval.by, signer: approval.signer, person: approval.by }),
+      ...permitted(candidate, { ...approval, person: approval.by }),
       parent,
       ...(approval.harm && { approval }),
     }

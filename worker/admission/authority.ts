@@ -7,6 +7,7 @@ import type { Ability } from '../../dsl/policy/rules.ts'
 import type { Audience } from '../../dsl/policy/signed.ts'
 import { findRunKey, type WorkflowExecution } from './execution.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
+import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 
 /** The sources that a worker decides on permissions with. */
 export interface Authority {
@@ -36,14 +37,15 @@ export async function findEntry(
 /** Returns the rule that gives the first of the abilities, if the policy has rules. Throws `InputError`. */
 export function requirePermission(
   policy: Policy | undefined,
-  subject: Subject,
+  subject: Subject & Omit<VouchedPerson, 'by'>,
   abilities: readonly Ability[],
   target: RunTarget,
   inventory: Inventory,
 ): string | undefined {
   if (!governs(policy)) return undefined
+  const own = 'person' in subject ? policyFor(policy, { ...subject, by: subject.person }) : policy
   return abilities.map((ability) => {
-    const permission = permit(policy, { ...subject, ability, target }, inventory)
+    const permission = permit(own, { ...subject, ability, target }, inventory)
     if (!permission.ok) throw new InputError(permission.why)
     return permission.rule
   })[0]

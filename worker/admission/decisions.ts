@@ -39,12 +39,16 @@ export async function checkDecision(
   const { comment, by: name } = authorOf(argument)
   const by = canonicalName(name, policy.aliases)
   const signer = signature?.signer
+  const roles = signer === undefined ? undefined : argument.signature?.roles
   const emergency = argument.emergency && { signer }
   const terms = approval?.by || approval?.required || approval?.request ? approval : undefined
-  const why = whyNotAllowed({ decision, by, policy, requester: '', approval: terms, emergency })
+  // The roles of an approval in advance are those of the admission, which is checked below.
+  const isByAdmission = update === '' && governs(policy) && policy.groups !== undefined
+  const asked = { decision, by, signer, roles, policy, requester: '', approval: terms, emergency }
+  const why = isByAdmission ? undefined : whyNotAllowed(asked)
   if (why !== undefined) return { why }
   try {
-    if (governs(policy)) await recordDecision(authority, policy, check, { by, signer })
+    if (governs(policy)) await recordDecision(authority, policy, check, { by, signer, roles })
   } catch (error) {
     if (error instanceof InputError) return { why: error.message }
     throw error
@@ -67,7 +71,7 @@ async function recordDecision(
   authority: Authority,
   policy: Policy,
   { run, decision, update, argument, step, approval }: DecisionCheck,
-  person: Pick<DecisionChecked, 'by' | 'signer'>,
+  person: Pick<DecisionChecked, 'by' | 'signer' | 'roles'>,
 ): Promise<void> {
   const [entry, inventory] = await Promise.all([
     findEntry(authority, currentExecution()),
@@ -87,12 +91,13 @@ async function recordDecision(
   // An approval in advance has no signature of its own. It rests on that of an admitted start.
   if (update === '' && (!entry.admitted || decision !== 'approve' || argument.emergency || covered.starts))
     throw new InputError('Only the requester of an admitted run can approve in advance.')
-  const { by, signer } = update === '' ? admission : person
+  const { by, signer, roles } = update === '' ? admission : person
   const { harm, overrides, starts }: Covered = decision === 'approve' ? covered : {}
   const data: DecisionChecked = {
     decision,
     by,
     signer,
+    roles,
     update,
     step,
     harm,
@@ -106,10 +111,23 @@ async function recordDecision(
     requireAuthority(policy, { ...admission, target }, data, inventory)
   } else {
     const abilities = abilitiesToStart(admission.kind, admission.overrides)
-    const rule = requirePermission(policy, { person: by }, abilities, admission.target, inventory)
+    const rule = requirePermission(
+      policy,
+      { person: by, signer, roles },
+      abilities,
+      admission.target,
+      inventory,
+    )
     if (decision === 'confirm' && covered.request)
       events.push(
-        admissionEvent(run, 'run.admitted', { ...admission, by, signer, claimedBy: admission.by, rule }),
+        admissionEvent(run, 'run.admitted', {
+          ...admission,
+          by,
+          signer,
+          roles,
+          claimedBy: admission.by,
+          rule,
+        }),
       )
   }
   await authority.ledger.write(run.key, events)
@@ -122,7 +140,7 @@ function requireAuthority(
   data: DecisionChecked,
   inventory: Inventory,
 ): void {
-  const { decision, by, signer, update, harm, overrides, starts } = data
+  const { decision, by, signer, roles, update, harm, overrides, starts } = data
   const { by: requester, standing, requirements, target } = admission
   const approval = withRequirements(
     { ...(harm && { harm }), ...(overrides !== undefined && { overrides }) },
@@ -131,8 +149,8 @@ function requireAuthority(
   const emergency = data.emergency && { signer }
   const why =
     update === ''
-      ? whyNotInAdvance({ policy, by, signer }, approval)
-      : whyNotAllowed({ decision, by, policy, requester, approval, emergency })
+      ? whyNotInAdvance({ policy, by, signer, roles }, approval)
+      : whyNotAllowed({ decision, by, signer, roles, policy, requester, approval, emergency })
   if (why !== undefined) throw new InputError(why)
   const abilities = [
     'decide',
@@ -141,7 +159,7 @@ function requireAuthority(
   ] as const
   requirePermission(
     policy,
-    update === '' && standing ? { standing } : { person: by },
+    update === '' && standing ? { standing } : { person: by, signer, roles },
     abilities,
     target,
     inventory,

@@ -30,6 +30,8 @@ export interface Starter {
   readonly by: string
   /** The signer who vouches for `by`. */
   readonly signer?: string | undefined
+  /** The roles that it vouches for. */
+  readonly roles?: readonly string[] | undefined
   /** Set if no person starts the run. A schedule has its creator as `person`. */
   readonly standing?: StandingStart
   readonly person?: string
@@ -70,7 +72,11 @@ export async function identify(
     : { ...claimed, person: claimed.by }
   const why = await whyUnsigned(authority, { ...asked, kind, overrides, proof }, policy, start)
   if (why === undefined)
-    return { ...starter, signer: proof.signature && signerOf(policy ?? {}, proof.signature) }
+    return {
+      ...starter,
+      signer: proof.signature && signerOf(policy ?? {}, proof.signature),
+      roles: proof.signature?.roles,
+    }
   if (!governs(policy) || policy.signers === undefined) return starter
   // A person can trigger a schedule at any time. That is a request like any other.
   if (proof.signature && !schedule) throw new InputError(`${why} Nothing was touched.`)

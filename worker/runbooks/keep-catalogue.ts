@@ -15,6 +15,7 @@ export interface CatalogueOptions {
   readonly client: Client
   readonly ui: UiPaths
   readonly recordUrl: string | undefined
+  readonly consoleUrl: string | undefined
   readonly runbooks: readonly string[]
   readonly catalogue: Catalogue
   readonly inventory: () => Promise<Inventory>
@@ -42,14 +43,14 @@ interface Content {
 }
 
 async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<void> {
-  const { client, say, ui, recordUrl } = options
+  const { client, say, ui, recordUrl, consoleUrl } = options
   let [sent, failures] = ['', 0]
   while (!signal.aborted) {
     try {
       const clusters = await options.inventory().then((inventory) => inventory.clusters, messageOf)
       const sources = await readRunbooks(options.runbooks)
       const digest = createHash('sha256')
-        .update(JSON.stringify([clusters, sources, ui, recordUrl]))
+        .update(JSON.stringify([clusters, sources, ui, recordUrl, consoleUrl]))
         .digest('hex')
       // The client never removes its listeners from a signal.
       await client.withAbortSignal(AbortSignal.any([signal]), async () => {
@@ -80,7 +81,7 @@ async function digestShown({ client, ui }: CatalogueOptions): Promise<string | u
 }
 
 async function pageOf(
-  { ui, recordUrl, catalogue }: CatalogueOptions,
+  { ui, recordUrl, consoleUrl, catalogue }: CatalogueOptions,
   { clusters, sources }: Content,
   signal: AbortSignal,
 ): Promise<string> {
@@ -103,6 +104,7 @@ async function pageOf(
   return cataloguePage({
     ui,
     recordUrl,
+    consoleUrl,
     programs,
     problems,
     clusters: typeof clusters === 'string' ? {} : clusters,

@@ -41,6 +41,7 @@ export interface Configuration {
   readonly uiUrl?: string
   /** The address of `quorate audit serve`, for links to reports. */
   readonly recordUrl?: string
+  readonly consoleUrl?: string
   /** The time until a waiting run reminds people for the first time. */
   readonly remindAfterMs: number
   /** Where the worker serves its health and its metrics. */
@@ -108,6 +109,10 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     ...(data.QUORATE_NOTIFY !== undefined && { notify: data.QUORATE_NOTIFY }),
     ...(data.QUORATE_HTTP !== undefined && { http: data.QUORATE_HTTP }),
     ...(uiUrl !== undefined && { uiUrl }),
+    ...(data.QUORATE_CONSOLE_URL !== undefined && {
+      consoleUrl: pageUrl(data.QUORATE_CONSOLE_URL.trim()),
+      recordUrl: pageUrl(data.QUORATE_CONSOLE_URL.trim()),
+    }),
     ...(data.QUORATE_AUDIT_URL !== undefined && { recordUrl: pageUrl(data.QUORATE_AUDIT_URL.trim()) }),
     remindAfterMs: data.QUORATE_REMIND,
     ...(data.QUORATE_LISTEN !== undefined && { listen: data.QUORATE_LISTEN }),
@@ -167,6 +172,7 @@ const settings = z.object({
   QUORATE_TEMPORAL_UI: z.string().optional(),
   XDG_STATE_HOME: z.string().optional(),
   QUORATE_AUDIT_URL: z.string().optional(),
+  QUORATE_CONSOLE_URL: z.string().optional(),
   QUORATE_HEARTBEAT_TIMEOUT: duration('QUORATE_HEARTBEAT_TIMEOUT', '10s'),
   QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
   QUORATE_STOP_WAIT: duration('QUORATE_STOP_WAIT', '5m', { least: 0, most: 86_400_000, rule: '0s to 24h' }),

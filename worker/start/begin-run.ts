@@ -6,7 +6,7 @@ import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { limits } from '../../dsl/expression/functions/work.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { catalogueId, reportPage, type UiPaths } from '../../views/pages/run-page.ts'
+import { catalogueId, reportPage, type UiPaths, consolePage } from '../../views/pages/run-page.ts'
 import { isUnnamed } from '../../dsl/policy/person.ts'
 import { needsName, unanswerable } from '../../dsl/policy/policy-fits.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
@@ -53,6 +53,7 @@ export interface BeginOptions {
   readonly ui: UiPaths
   /** The address of `quorate audit serve`, if it is known. */
   readonly recordUrl?: string | undefined
+  readonly consoleUrl?: string | undefined
 }
 
 /** Loads the runbook of a run, checks the request, and records the beginning of the run. Throws `InputError`. */
@@ -130,7 +131,7 @@ export async function withContext(
   { by: person, signer, policy, overrides, isRequest }: Starter,
   options: BeginOptions,
 ): Promise<LoadedRun> {
-  const { attributes, heartbeatTimeoutMs, ui, recordUrl } = options
+  const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = options
   refuseSecrets(loaded)
   options.refuseOutdated?.(Object.keys(loaded.program.actions))
   // The person who confirms a request becomes its requester.
@@ -159,6 +160,7 @@ export async function withContext(
     announces: await announcing(options, run.id),
     ui,
     ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
+    ...(consoleUrl !== undefined && { consoleUrl: consolePage(consoleUrl, 'live', run.id) }),
   }
 }
 

@@ -13,6 +13,7 @@ import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { NoticeResult } from '../../workflows/contract/ports.ts'
 import type { Gate } from '../admission/gate.ts'
 import { startSnapshot } from './continuous-backup.ts'
+import { ownLocks } from '../locks/holder.ts'
 
 export interface FollowerOptions {
   readonly client: Client
@@ -93,7 +94,7 @@ export class Followers {
   }
 
   async #follow(cluster: string, follower: Follower): Promise<void> {
-    const { client, environment, say } = this.#options
+    const { client, taskQueue, environment, say } = this.#options
     const { signal } = follower.stop
     const beating = this.#keepAssignment(follower)
     const error = await backUpContinuously(cluster, {
@@ -103,6 +104,9 @@ export class Followers {
       raise: (problem, text) => this.#tell(cluster, follower, { problem, text, isOver: false }),
       resolve: (problem, text) => this.#tell(cluster, follower, { problem, text, isOver: true }),
       isAlone: () => Date.now() - follower.assignment.confirmedMs < follower.assignment.timeoutMs,
+      isLocked: async () =>
+        (await client.withDeadline(Date.now() + 3000, () => ownLocks(client, taskQueue).holder(cluster))) !==
+        undefined,
       takeSnapshot: (reason) => startSnapshot(this.#options, cluster, reason),
     }).then(
       () => (signal.aborted ? 'The worker has handed it on.' : undefined),

@@ -1,11 +1,10 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { startPage, type UiPaths, runsPage } from '../../views/pages/run-page.ts'
-import { valueText } from '../../dsl/program/value-text.ts'
+import { startPage, type UiPaths, runsPage, consolePage } from '../../views/pages/run-page.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
-import { optionsToFillIn, runOptionsKey } from '../../dsl/program/run-options.ts'
+import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
-import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
+import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { idPlaceholder } from './catalogue-links.ts'
 
 export interface CatalogueContent {
@@ -15,13 +14,21 @@ export interface CatalogueContent {
   readonly problems: readonly string[]
   readonly ui: UiPaths
   readonly recordUrl: string | undefined
+  readonly consoleUrl?: string | undefined
 }
 
-/** Temporal refuses a signal above 2 MiB. A runbook takes about 1.5 kB. */
+/** Temporal refuses a signal above 2 MiB. A runbook takes about 0.5 kB. */
 const [mostRunbooks, mostClusters] = [300, 300]
 
 /** The catalogue as Markdown. Texts from runbooks and the inventory are escaped. */
-export function cataloguePage({ programs, clusters, problems, ui, recordUrl }: CatalogueContent): string {
+export function cataloguePage({
+  programs,
+  clusters,
+  problems,
+  ui,
+  recordUrl,
+  consoleUrl,
+}: CatalogueContent): string {
   const shown = programs.slice(0, mostRunbooks)
   const groups = bySituation(shown)
   const all = Object.values(clusters)
@@ -29,34 +36,27 @@ export function cataloguePage({ programs, clusters, problems, ui, recordUrl }: C
   return [
     '# Quorate',
     [
+      ...(consoleUrl === undefined ? [] : [`[**The console, with forms and buttons**](${consoleUrl})`]),
       `[Runs that wait for a person](${list('`QuorateState`="waiting" AND `ExecutionStatus`="Running"')})`,
       `[All runs](${list('`QuorateRunbook` is not null')})`,
       ...(recordUrl === undefined ? [] : [`[The record](${recordUrl})`]),
     ].join(' · '),
     howTo,
     ...problems.map((problem) => `⚠ ${escaped(problem, 1000)}`),
+    ...groups.flatMap(([situation, some]) => [
+      `### ${escaped(situation)}`,
+      items(some.map((program) => entry(program, all[0], ui, consoleUrl))),
+    ]),
+    more(programs.length - mostRunbooks, 'runbooks'),
     '## Clusters',
     items(all.slice(0, mostClusters).map(clusterText)),
     more(all.length - mostClusters, 'clusters'),
-    '## Which runbook',
-    items(
-      groups.map(
-        ([situation, some]) => `${escaped(situation)}: ${some.map(({ name }) => codeSpan(name)).join(', ')}`,
-      ),
-    ),
-    more(programs.length - mostRunbooks, 'runbooks'),
-    ...groups.flatMap(([situation, some]) => [
-      `## ${escaped(situation)}`,
-      ...some.flatMap((program) => entry(program, all[0], ui)),
-    ]),
   ]
     .filter((part) => part !== '')
     .join('\n\n')
 }
 
-const howTo = `1. Find the runbook below, and copy its input.
-2. Follow *Plan* to see what it would do, or *Start*. Paste the input into *Data*, and press *Start Workflow*. Put your name in \`by\` and your reason in \`reason\`. \`${runOptionsKey}\` also takes \`wait\`, \`probe\`, \`plan\` and \`override\`.
-3. The tab *User Metadata* of the run shows its steps, what it asks and how to answer.`
+const howTo = `To start a runbook here, copy its input, follow *Start*, and paste it into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. The tab *User Metadata* of a run shows its question and its steps. \`quorate docs NAME\` has all inputs.`
 
 const more = (count: number, what: string): string =>
   count > 0 ? `${count} more ${what} are not shown.` : ''
@@ -75,32 +75,20 @@ function clusterText({ name, members, spares }: Cluster): string {
   return `**${escaped(name)}**: ${escaped(placed.join(', '), 400)}. Free hosts: ${escaped(spares.join(', '), 400) || 'none'}.`
 }
 
-function inputText([name, spec]: readonly [string, InputSpec]): string {
-  const preset = spec.default === undefined || spec.default === null ? '' : valueText(spec.default, spec.type)
-  const facts = [
-    spec.values?.join(' or ') ?? spec.type,
-    preset && `default ${preset}`,
-    spec.required && spec.default === undefined && 'required',
-  ]
-  return `${codeSpan(name)} (${escaped(facts.filter(Boolean).join(', '))}): ${withFlagsAsCode(escaped(spec.description, 400))}`
-}
-
 function entry(
-  { name, title, description, inputs }: Program,
+  { name, title, inputs, effect }: Program,
   cluster: Cluster | undefined,
   ui: UiPaths,
-): readonly string[] {
+  consoleUrl: string | undefined,
+): string {
   const required = Object.entries(inputs).filter(([, spec]) => spec.required && spec.default === undefined)
   const example = Object.fromEntries(required.map(([input, spec]) => [input, exampleOf(spec, cluster)]))
   const link = (type: string, id: string): string => `${startPage(ui, type, `${id}-`)}${idPlaceholder}`
-  return [
-    `### ${escaped(name)}`,
-    `**${escaped(title)}**`,
-    withFlagsAsCode(escaped(description, 1500)),
-    items(Object.entries(inputs).map(inputText)),
-    `[Start ${escaped(name)}](${link(name, name)}) with ${codeSpan(JSON.stringify({ ...example, ...optionsToFillIn }), 2000)}`,
-    `[Plan ${escaped(name)}](${link('quoratePlan', `plan-${name}`)}) with ${codeSpan(JSON.stringify({ runbook: name, inputs: example }), 2000)}`,
-  ]
+  const named =
+    consoleUrl === undefined
+      ? `**${escaped(name)}**`
+      : `[**${escaped(name)}**](${consolePage(consoleUrl, 'runbooks', name)})`
+  return `${named}: ${escaped(title)}. [Plan](${link('quoratePlan', `plan-${name}`)}) · [Start](${link(name, name)}) with ${codeSpan(JSON.stringify({ ...example, ...(effect !== 'read' && optionsToFillIn) }), 2000)}`
 }
 
 /** A value of the right form. Only a cluster, a member and a free host are real ones. */

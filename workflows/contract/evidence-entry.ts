@@ -23,6 +23,8 @@ interface Question {
   readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
   /** The question or the failure. At most 4000 characters. */
   readonly message: string
+  /** What people were shown first, if that was shorter. */
+  readonly brief?: string
   readonly offers: readonly DecisionKind[]
   /** The terms of an approval, as in `Approval`. */
   readonly by?: readonly string[]
@@ -55,6 +57,8 @@ export interface DecisionEntry {
   readonly identity?: string
   /** The name of the signer in the policy. Missing if the decision is not signed. */
   readonly signer?: string
+  /** The roles that the signer vouches for. */
+  readonly roles?: readonly string[]
   /** The person approved alone, with emergency access. */
   readonly emergency?: true
   /** The requester approved with an input of the run, such as `approved`. `harm` is what that covers. */

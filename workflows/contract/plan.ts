@@ -77,6 +77,10 @@ export interface PlannedApproval {
   readonly summary: string
   /** Markdown. `…` stands for values that are not known yet. */
   readonly message: string
+  /** The same without the marks of bold text. Missing in plans of earlier versions. */
+  readonly text?: string
+  /** The `brief` of the question, as such a text. */
+  readonly brief?: string
   /** Roles that may answer. Everybody by default. */
   readonly by?: readonly string[]
   /** The number of people who have to approve. One by default. */

@@ -235,6 +235,8 @@ export interface Approval {
   readonly message: string
   /** The same text as Markdown. Values are escaped. */
   readonly markdown: string
+  /** What people read first, as such Markdown. The message is then the evidence. */
+  readonly brief?: string
   /** Set for manual work. It is answered with `confirm`. */
   readonly manual?: true
   /** Set if a value is asked for: the values that are allowed. It is answered with `answer`. */

@@ -193,7 +193,7 @@ export interface RunMemo {
   readonly fleet?: string
   /** The sha256 of the expected program, in hex. The run is refused if the runbook has changed. */
   readonly hash?: string
-  /** The ID of the first incident of a fault. A chat room shows everything with the same one in one thread. */
+  /** The ID of the incident that the run belongs to. A chat room shows everything with the same one in one thread. */
   readonly thread?: string
   /** Counts only if that incident has started the run. */
   readonly consent?: Consent
@@ -209,7 +209,10 @@ export interface Consent {
   readonly message: string
   /** Under a policy, a question with a harm is matched on this instead of the text. */
   readonly harm?: Harm
-  readonly author: Pick<DecisionEntry, 'by' | 'comment' | 'door' | 'identity' | 'signer' | 'emergency'>
+  readonly author: Pick<
+    DecisionEntry,
+    'by' | 'comment' | 'door' | 'identity' | 'signer' | 'roles' | 'emergency'
+  >
 }
 
 /** The input of a fleet. */
@@ -341,6 +344,8 @@ export interface LoadedRun {
   readonly policy?: Policy
   /** The signer who vouches for `by`. */
   readonly signer?: string
+  /** The roles that it vouches for. */
+  readonly roles?: readonly string[]
   /** Set under a policy, with the rules under `require` that apply. Missing in runs that are older than those. */
   readonly requirements?: readonly Requirement[]
   /** Set if the policy governs starts. */
@@ -375,6 +380,8 @@ export interface LoadedRun {
   readonly ui?: UiPaths
   /** The run's page in the record, if its address is known. */
   readonly reportUrl?: string
+  /** The run's page in the console, if its address is known. */
+  readonly consoleUrl?: string
   /** True if the inventory asks to measure the availability during runs that change the cluster. */
   readonly probe?: boolean
   /** What a run without a cluster locks. `digest` is the sha256 of this lock, the inputs and the hosts' entries. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { notOffered, offered, type RunSituation, withheldTexts } from './offers.ts'
+import { notOffered, offered, type RunSituation } from './offers.ts'
 import type { Waiting } from '../contract/ports.ts'
 
 const failed: Waiting = {
@@ -58,11 +58,3 @@ test.each<[Parameters<typeof notOffered>[0], Partial<RunSituation>, string | und
     'The run has ended (rolled back). Nothing can be decided any more.',
   ],
 ])('%s, %o', (name, rest, sentence) => expect(notOffered(name, standing(rest))).toBe(sentence))
-
-test('decisions with the same reason are grouped', () => {
-  const reasons = { retry: 'nothing has failed', skip: 'nothing has failed', abort: 'reject it' }
-  expect(withheldTexts(['retry', 'skip', 'rollback', 'abort'], reasons)).toEqual([
-    { kinds: ['retry', 'skip'], reason: 'nothing has failed' },
-    { kinds: ['abort'], reason: 'reject it' },
-  ])
-})

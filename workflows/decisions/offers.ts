@@ -56,19 +56,6 @@ const answers: Readonly<Partial<Record<DecisionKind, string>>> = {
   answer: 'the run asks for no value now',
 }
 
-/** Groups decisions by the reason why they are not offered, so that each reason is given once. */
-export function withheldTexts(
-  kinds: readonly UpdateName[],
-  reasons: Offered['withheld'],
-): readonly { readonly kinds: readonly UpdateName[]; readonly reason: string }[] {
-  const alike = new Map<string, readonly UpdateName[]>()
-  for (const kind of kinds) {
-    const reason = reasons[kind]
-    if (reason !== undefined) alike.set(reason, [...(alike.get(reason) ?? []), kind])
-  }
-  return [...alike].map(([reason, of]) => ({ kinds: of, reason }))
-}
-
 /** The phases of a run as they follow "the run is". */
 export const phaseWords: Readonly<Record<RunPhase, string>> = {
   starting: 'starting',

@@ -83,6 +83,8 @@ export function whyNotSigned(
       : `The signer "${name}" is not in the policy, which has ${known}. QUORATE_BY or QUORATE_SIGNER names your key.`
   if (!isSignedWith(signer, statement, signature))
     return `The signature of "${name}" does not match this ${what}. Check that the policy has the key that \`quorate key\` prints, and try again.`
+  const beyond = (signature.roles ?? []).filter((role) => !signer.roles?.includes(role))
+  if (beyond.length > 0) return `"${name}" may not vouch for the role ${listed(beyond)}.`
   if (by === undefined) return 'A signed decision must name the person who decides ({"by": "…"}).'
   if (
     signer.people !== undefined &&

@@ -88,7 +88,7 @@ const fields: Readonly<Record<keyof UpdateArgument, Check>> = {
 
 export function isSignature(value: unknown): value is Signature {
   if (!isRecord(value)) return false
-  const { signer, atMs, value: signed, ...more } = value
+  const { signer, atMs, value: signed, roles = [], ...more } = value
   return (
     typeof signer === 'string' &&
     signer.length <= 200 &&
@@ -96,6 +96,9 @@ export function isSignature(value: unknown): value is Signature {
     Math.abs(atMs) <= latestMs &&
     typeof signed === 'string' &&
     /^[A-Za-z0-9+/]{86}==$/.test(signed) &&
+    Array.isArray(roles) &&
+    roles.length <= 200 &&
+    roles.every((role) => typeof role === 'string' && role.length <= 200) &&
     Object.keys(more).length === 0
   )
 }

@@ -387,7 +387,7 @@ test('the Temporal UI gets the question, and descriptions of all updates', async
     currentDetails: string
     definition: { updateDefinitions: { name: string; description: string }[] }
   }>('__temporal_workflow_metadata')
-  expect(metadata.currentDetails).toContain('one of `retry`, `skip`, `rollback`, `abort`, with `{"ask": 1,')
+  expect(metadata.currentDetails).toContain('*Send an Update*, with `{"ask": 1,')
   expect(metadata.definition.updateDefinitions.map(({ name }) => name)).toEqual([
     'approve',
     'reject',

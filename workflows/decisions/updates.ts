@@ -1,7 +1,7 @@
 import { ApplicationFailure, HandlerUnfinishedPolicy } from '@temporalio/common'
 import { condition, defineSignal, defineUpdate, patched, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
-import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
+import { answerText } from '../../dsl/program/answer.ts'
 import type { CheckedValue } from '../../dsl/program/inputs.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/util/json.ts'
@@ -18,6 +18,8 @@ import { argumentOf, type Author, authorOf, rejection } from './update-argument.
 import { whyNotAllowed } from './who-may.ts'
 import { whyNotByWorker } from './worker-check.ts'
 import { canonicalName, type Person } from '../../dsl/policy/person.ts'
+import { leadText } from '../../views/run/question.ts'
+import { checkAnswer } from '../../dsl/program/check-answer.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -47,7 +49,7 @@ interface UpdateHandler {
   readonly accept: (run: Decidable, author: Decider, value: Json | undefined) => UpdateAnswer
 }
 
-type Decider = Author & Pick<Decision, 'signer' | 'emergency'>
+type Decider = Author & Pick<Decision, 'signer' | 'emergency'> & Pick<DecisionEntry, 'roles'>
 
 const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
   approve: answerWith('approve', 'Approve what the run asks for. The run goes on.'),
@@ -172,6 +174,9 @@ function handle(
   const argument = sent.by === undefined ? sent : { ...sent, by: canonicalName(sent.by, policy?.aliases) }
   const vouched = {
     ...(signature.ok && signature.signer !== undefined && { signer: signature.signer }),
+    ...(signature.ok &&
+      signature.signer !== undefined &&
+      sent.signature?.roles && { roles: sent.signature.roles }),
     ...(sent.emergency && { emergency: sent.emergency }),
   }
   const author = { ...authorOf(argument), ...vouched }
@@ -304,7 +309,8 @@ function whyNotBy(
   const { policy, requester, waiting } = run
   const approval = waiting?.approval
   const emergency = author.emergency && { signer: author.signer }
-  const refused = whyNotAllowed({ decision: name, by, policy, requester, approval, emergency })
+  const { signer, roles } = author
+  const refused = whyNotAllowed({ decision: name, by, signer, roles, policy, requester, approval, emergency })
   if (refused === undefined && emergency && author.comment.trim() === '')
     return 'Emergency access needs a reason. Give it as the comment.'
   if (refused !== undefined || name !== 'confirm' || approval?.typed === undefined) return refused
@@ -334,7 +340,7 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
   return {
     description,
     ...(field !== undefined && { field }),
-    accept: (run, { comment, door: _door, ...person }, value) => {
+    accept: (run, { comment, door: _door, roles: _roles, ...person }, value) => {
       const { waiting } = run
       if (!waiting) return { message: `Accepted: ${kind}.` }
       const missing = run.decide({ kind, ...person, reason: comment, ...(value !== undefined && { value }) })
@@ -350,9 +356,10 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
 }
 
 /** Repeats the question, so that people see what they have answered. */
-function accepted(what: string, { failure, approval }: Waiting, missing: number): UpdateAnswer {
+function accepted(what: string, waiting: Waiting, missing: number): UpdateAnswer {
+  const { failure, approval } = waiting
   const more = missing === 1 ? '; 1 more person has to approve' : `; ${missing} more people have to approve`
-  const question = approval ? ` What was asked: ${oneLine(approval.message.replaceAll('**', ''), 300)}` : ''
+  const question = approval ? ` What was asked: ${oneLine(leadText(waiting), 300)}` : ''
   const brief = `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.`
   return { message: `${brief}${question}`, ...(approval && { brief }), ...(missing > 0 && { missing }) }
 }

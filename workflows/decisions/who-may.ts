@@ -1,7 +1,7 @@
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
-import { type Person, isAmong, isSamePerson } from '../../dsl/policy/person.ts'
+import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
 import { harmText } from '../../dsl/program/harm.ts'
@@ -9,12 +9,16 @@ import { own } from '../../dsl/util/json.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { isoTime } from '../../dsl/util/text.ts'
+import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 
 /** A decision, and the facts that say whether its author may take it. */
 export interface DecisionRequest {
   readonly decision: UpdateName
   /** The person as named by the client, if it names one. */
   readonly by: string | undefined
+  readonly signer?: string | undefined
+  /** The roles that the signer vouches for. */
+  readonly roles?: readonly string[] | undefined
   readonly policy: Policy | undefined
   /** The person who started the run. */
   readonly requester: string
@@ -29,7 +33,11 @@ type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
 type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
 
 /** Says why this person may not take this decision. Returns nothing if they may. */
-export function whyNotAllowed(request: DecisionRequest): string | undefined {
+export function whyNotAllowed(asked: DecisionRequest): string | undefined {
+  const request = {
+    ...asked,
+    policy: asked.policy && policyFor(asked.policy, { ...asked, by: asked.by ?? '' }),
+  }
   if (request.emergency) return whyNoEmergency(request)
   return whyNotByRole(request) ?? (request.decision === 'approve' ? whyNotAgain(request) : undefined)
 }
@@ -46,13 +54,13 @@ function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionReques
 
 /** Says why the approval that the requester gave with an input does not count. */
 export function whyNotInAdvance(
-  { policy, by, signer }: Person & Partial<Pick<DecisionRequest, 'policy'>>,
+  { policy, by, signer, roles }: VouchedPerson & Partial<Pick<DecisionRequest, 'policy'>>,
   approval: ApprovalTerms,
 ): string | undefined {
   if (policy?.unsigned === 'refuse' && signer === undefined)
     return 'The policy accepts only signed approvals, and the start of this run was not signed.'
   if ((approval.people ?? 1) > 1) return `${approval.people} different people have to approve.`
-  return whyNotAllowed({ decision: 'approve', by, policy, requester: by, approval })
+  return whyNotAllowed({ decision: 'approve', by, signer, roles, policy, requester: by, approval })
 }
 
 /** A person needs one role of each list. The permission to confirm a request is that to start its run. */
@@ -103,7 +111,11 @@ const needsAnother = (approval: ApprovalTerms, policy: Policy | undefined): bool
 
 /** `lead (grace) or operator (ada, grace)` */
 export function rolesText(roles: readonly string[], policy: Policy | undefined): string {
-  return roles.map((role) => `${role} (${(policy?.roles[role] ?? []).join(', ')})`).join(' or ')
+  const holders = (role: string) => [
+    ...(policy?.roles[role] ?? []),
+    ...(policy?.groups?.[role] ?? []).map((group) => `the group ${group}`),
+  ]
+  return roles.map((role) => `${role} (${holders(role).join(', ')})`).join(' or ')
 }
 
 const peopleOf = (roles: readonly string[], policy: Policy | undefined): readonly string[] =>
@@ -119,6 +131,7 @@ export function decidersOf(
 ): NonNullable<Waiting['deciders']> {
   const of = (kind: DecisionKind): Deciders => ({
     among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
+    ...(policy?.groups && { roles: rolesNeeded(kind, policy, approval) }),
     except:
       kind === 'approve' && approval
         ? [

@@ -23,13 +23,13 @@ import { alertsSignal, overSignal } from './signals.ts'
 interface Memory {
   known: readonly KnownAlert[]
   /** The incident that is open, and the alerts that it knows of. */
-  open?: { readonly id: string; readonly thread: string; readonly told: string } | undefined
-  last?: { readonly thread: string; readonly end: string; readonly atMs: number; readonly state?: string }
+  open?: { readonly id: string; readonly told: string } | undefined
+  last?: { readonly end: string; readonly atMs: number; readonly state?: string }
   actedAloneMs?: number
 }
 
 /** Alerts that come this soon after an incident are taken for the same fault. */
-const sameThreadMs = 15 * 60_000
+const sameFaultMs = 15 * 60_000
 /** An answered alert that is sent again after this time leads to another diagnosis. */
 const examineAgainMs = 60_000
 const aloneEveryMs = 60 * 60_000
@@ -56,7 +56,6 @@ export async function quorateAlerts(target: AlertTarget, carried?: Memory): Prom
     memory.known = withAnswers(memory.known, over)
     memory.open = undefined
     memory.last = {
-      thread: open.thread,
       end: over.end,
       atMs: Date.now(),
       ...(over.state && { state: over.state }),
@@ -91,8 +90,8 @@ async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
   }
   const id = newRunId('incident', target.cluster)
   const isStanding = memory.known.every(({ answered, standing }) => answered || standing)
-  const recent = last && (isStanding || Date.now() - last.atMs < sameThreadMs) ? last : undefined
-  const memo: RunMemo = { by: requesterOf(alerts), thread: recent?.thread ?? id }
+  const recent = last && (isStanding || Date.now() - last.atMs < sameFaultMs) ? last : undefined
+  const memo: RunMemo = { by: requesterOf(alerts), thread: id }
   const request: IncidentRequest = {
     target,
     alerts,
@@ -100,7 +99,7 @@ async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
     ...(isStanding && last?.state && { knownState: last.state }),
     mayActAlone: Date.now() - actedAloneMs >= aloneEveryMs,
   }
-  memory.open = { id, thread: memo.thread ?? id, told: keyOf(alerts) }
+  memory.open = { id, told: keyOf(alerts) }
   await startChild(incidentWorkflow, {
     workflowId: id,
     args: [request],

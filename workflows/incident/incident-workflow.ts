@@ -16,11 +16,11 @@ import { announceWaits, withEndAnnounced } from '../run/announce.ts'
 import { openChatRefusals } from '../run/chat-refusals.ts'
 import { failure } from '../run/end-failure.ts'
 import { keepEvidence } from '../run/keep-evidence.ts'
-import { outputLines } from '../run/output-lines.ts'
 import { RunSession } from '../run/run-session.ts'
 import { Incident, type IncidentEnd } from './incident.ts'
 import { alertsSignal, overSignal } from './signals.ts'
 import { tell } from './tell.ts'
+import { outputLines } from '../run/markdown-lines.ts'
 
 type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
 

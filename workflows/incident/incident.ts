@@ -41,6 +41,7 @@ export interface IncidentEnd {
 interface Offer {
   readonly key: string
   readonly lines: readonly string[]
+  readonly cause: string
   readonly planned?: PlannedCure
   /** The `Diagnosis.state` that it was planned for. */
   readonly state?: string
@@ -141,9 +142,11 @@ export class Incident {
       followsAlerts,
     })
     if (finding.kind === 'over') return finding
+    const cause = seen.healthy ? finding.lines.join(' ') : (seen.advice[0] ?? seen.summary)
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
       lines: [...more, ...finding.lines],
+      cause: [cause, ...more].join(' '),
     })
     if (finding.kind === 'person') return byHand()
     const { state, planned: offered } = this.#asked ?? {}
@@ -164,6 +167,7 @@ export class Incident {
         return {
           key,
           lines: [...lines.slice(0, 2), ...refusals, ...lines.slice(2)],
+          cause,
           planned,
           state: seen.state,
         }
@@ -260,6 +264,7 @@ export class Incident {
       cluster: this.#request.target.cluster,
       alerts: this.firing.length > 0 ? this.firing : this.#request.alerts,
       lines,
+      cause: [...this.#note, offer.cause].join(' '),
     }
     this.board.ask(planned ? proposalOf(findings, planned.plan) : handOverOf(findings))
     this.#asked = { ...offer, sinceMs: Date.now() }
@@ -306,13 +311,14 @@ export class Incident {
         entry.kind === 'decision' && entry.decision === 'approve' && entry.outcome === 'accepted',
     )
     if (first === undefined || given === undefined) return {}
-    const { by, comment, door, identity, signer, emergency } = given
+    const { by, comment, door, identity, signer, roles, emergency } = given
     const author = {
       by,
       comment,
       door,
       ...(identity && { identity }),
       ...(signer && { signer }),
+      ...(roles && { roles }),
       ...(emergency && { emergency }),
     }
     return {

@@ -1,9 +1,10 @@
 import { type Alert, alertNames } from '../../dsl/alerts/alert.ts'
-import { planCommand, planSummary } from '../../views/pages/plan-summary.ts'
 import { isoTime, shortened } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval } from '../contract/plan.ts'
 import type { Approval } from '../contract/ports.ts'
 import { escaped } from '../interpreter/escaped.ts'
+import { planCommand, planSummary } from '../../views/run/plan.ts'
+import { withinRows } from '../../views/run/lines.ts'
 
 /** A question of an incident. */
 export interface IncidentQuestion {
@@ -16,6 +17,8 @@ export interface Findings {
   readonly alerts: readonly Alert[]
   /** What is wrong, in sentences. */
   readonly lines: readonly string[]
+  /** The most urgent part of that. */
+  readonly cause: string
 }
 
 type Line = string | { readonly heading: string }
@@ -34,6 +37,7 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
     approval: {
       starts: { runbook: plan.runbook, inputs: plan.given },
       ...(first?.harm && { harm: first.harm }),
+      ...briefOf(proposalBrief(findings, plan, first, off)),
       ...approvalOf([
         ...whatIsWrong(findings),
         '',
@@ -62,6 +66,10 @@ export const handOverOf = (findings: Findings): IncidentQuestion => ({
       '',
       `Confirm when that is done, and ${findings.cluster} is examined again. Reject to close this incident.`,
     ]),
+    ...briefOf([
+      withinRows(findings.cause, 6),
+      'Quorate has no remedy for this. Confirm when you have repaired it.',
+    ]),
     manual: true,
   },
 })
@@ -78,8 +86,8 @@ export function firstApproval({ steps, approvals: [first] }: Plan): PlannedAppro
     : undefined
 }
 
-const linesOf = ({ message }: PlannedApproval): readonly string[] =>
-  message.replaceAll('**', '').split('\n').filter(Boolean)
+const linesOf = ({ message, text = message }: PlannedApproval): readonly string[] =>
+  text.split('\n').filter(Boolean)
 
 const titleOf = ({ alerts, cluster }: Findings): string =>
   `${shortened(alertNames(alerts), 100)} on ${cluster}`
@@ -105,3 +113,23 @@ function approvalOf(lines: readonly Line[]): Approval {
     typeof line === 'string' ? escaped(line, longestLine) : `**${escaped(line.heading)}**`
   return { message: lines.map(plain).join('\n'), markdown: lines.map(marked).join('  \n') }
 }
+
+/** The first question of a run says best what an approval means. One without a brief has to be read in full. */
+function proposalBrief(
+  findings: Findings,
+  plan: Plan,
+  first: PlannedApproval | undefined,
+  off: readonly string[],
+) {
+  if (first) return first.brief?.trim().split('\n')
+  const { cluster: _cluster, acknowledgeUnreachable: _off, ...inputs } = plan.given
+  return [
+    withinRows(findings.cause, off.length > 0 ? 2 : 3),
+    withinRows(`Proposed: ${planCommand(plan.runbook, inputs)}`, 3),
+    ...(off.length > 0 ? [`You confirm that ${off.join(', ')} stay off.`] : []),
+    plan.noReturn.length > 0 ? 'A later step cannot be undone.' : 'No step rules out a rollback.',
+  ]
+}
+
+const briefOf = (lines: readonly string[] | undefined): Pick<Approval, 'brief'> =>
+  lines ? { brief: lines.map((line) => escaped(line, longestLine)).join('  \n') } : {}

@@ -21,11 +21,12 @@ import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
 /** The question of a step. Throws if a part of it cannot be evaluated, because people must know what they approve. */
 export function approvalOf(step: QuestionStep, values: Values, nowMs: number): Approval {
-  const { message, by, expiresMs, remindMs } = step
+  const { message, brief, by, expiresMs, remindMs } = step
   const after = expiresMs === undefined ? undefined : milliseconds(render(expiresMs, values))
   return {
     message: shortened(asText(render(message, values)), longest),
     markdown: shortened(markdownOf(message, values), longest),
+    ...(brief && { brief: shortened(markdownOf(brief, values), longest) }),
     ...(by !== undefined && { by }),
     ...(after !== undefined && { expiresAfterMs: after, expiresMs: nowMs + after }),
     ...(remindMs !== undefined && { remindMs: reminderPace(render(remindMs, values)) }),
@@ -139,7 +140,12 @@ function markdownOf(message: Template, values: Values): string {
 const escapedLines = (expression: Expression, values: Values): string =>
   asText(evaluate(expression, values))
     .split('\n')
-    .map((line) => escaped(line, longest))
+    .map((line) =>
+      line
+        .split(/( +)/)
+        .map((part) => (part.startsWith(' ') ? part : escaped(part, longest)))
+        .join(''),
+    )
     .join('  \n')
 
 const longest = 4000

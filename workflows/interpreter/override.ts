@@ -7,6 +7,7 @@ import type { StepContext } from './step-context.ts'
 import type { ActionCall, Approval, Override, OverrideRequest, OverrideUsed } from '../contract/ports.ts'
 import type { Direction, Run } from './run.ts'
 import { afterColon } from '../../dsl/util/text.ts'
+import { withinRows } from '../../views/run/lines.ts'
 
 interface Call {
   readonly step: Step
@@ -99,6 +100,9 @@ function questionOf(guard: string, refusal: string, reason: string): Approval {
       `Reason given at the start of the run: ${escaped(reason, 1000)}`,
       scope,
     ].join('\n\n'),
+    brief: [`The guard "${guard}" refused: ${withinRows(refusal, 2)}`, risk]
+      .map((line) => escaped(line, 500))
+      .join('  \n'),
     overrides: guard,
   }
 }

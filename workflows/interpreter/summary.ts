@@ -1,6 +1,12 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { titleOf } from '../../views/pages/page-text.ts'
-import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
+import {
+  type Json,
+  type Program,
+  type Step,
+  type Template,
+  type UsesStep,
+} from '../../dsl/program/program.ts'
 import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
@@ -40,10 +46,12 @@ export function problemsText(
 function titled(step: Step, actions: Actions, values: Values): string {
   const title = titleOf(step, actions, (template) => renderText(template, values))
   if (step.name !== undefined) return title
-  if (step.kind === 'assert') return `${title} ${lastOf(step.key)}`
+  if (step.kind === 'assert')
+    return /(^|\/)assert-\d+$/.test(step.key) ? 'check the conditions' : `${title} ${lastOf(step.key)}`
   if (step.kind === 'uses' && step.uses.startsWith('host.run.'))
     return [title, commandOf(step, values)].filter(Boolean).join(': ')
-  if (step.kind === 'ask') return `${title}: ${renderText(step.message, values).replace(/\*\*|`/g, '')}`
+  if (step.kind === 'ask')
+    return `${title}: ${renderText(withoutBold(step.message), values).replaceAll('`', '')}`
   if (step.kind === 'notify') return `${title}: ${renderText(step.message, values)}`
   if (step.kind === 'wait') return waitSummary(step, values)
   return step.kind === 'steps' ? lastOf(step.key) : title
@@ -76,3 +84,16 @@ function evaluated(template: Template, values: Values): string {
 }
 
 const lastOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
+
+/** Only the runbook's own text is Markdown. A value keeps its asterisks. */
+export function withoutBold(template: Template): Template {
+  const plain = (part: string) => part.replaceAll('**', '')
+  if (template.kind === 'text')
+    return {
+      ...template,
+      parts: template.parts.map((part) => (typeof part === 'string' ? plain(part) : part)),
+    }
+  return template.kind === 'literal' && typeof template.value === 'string'
+    ? { ...template, value: plain(template.value) }
+    : template
+}

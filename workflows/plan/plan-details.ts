@@ -1,21 +1,29 @@
-import { lockLabel } from '../../dsl/program/lock.ts'
 import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
-import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
+import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/plan.ts'
+import { planSections, verdictLines } from '../../views/run/plan.ts'
+import { item, title } from '../../views/run/lines.ts'
+import { paragraphsOf } from '../run/markdown-lines.ts'
+import { shortened } from '../../dsl/util/text.ts'
 
 /** A plan as Markdown, for the workflow's current details. Texts from runbooks, inputs and hosts are escaped. */
 export function planDetails(plan: Plan, start: readonly string[] = []): string {
   const head = [
     `**Plan: ${escaped(plan.title)}**`,
-    withFlagsAsCode(verdict(plan)),
-    ...membership(plan),
+    ...paragraphsOf(verdictLines(plan)),
     ...start,
+    ...paragraphsOf(
+      planSections(plan).flatMap(([name, items]) => [
+        title(name),
+        ...items.slice(0, mostItems).map((one) => item(shortened(one, longText))),
+      ]),
+    ),
     legend,
   ]
-  return `${head.join('\n\n')}\n\n${lines(plan.steps, plan.verdict).join('\n')}\n${lists(plan)}\n${whole}\n`
+  return `${head.join('\n\n')}\n\n${lines(plan.steps, plan.verdict).join('\n')}\n\n${whole}\n`
 }
 
 /** The link and the input with which a person carries out the plan with the workflow ID `id`. */
@@ -30,57 +38,12 @@ export function startLines(
   return [`[Start this plan](${link}) with ${codeSpan(input, 20_000)}`]
 }
 
-export function planningDetails(title: string, steps: readonly PlannedStep[]): string {
-  return `**Plan: ${escaped(title)}**: reading the cluster\n\n${lines(steps).join('\n')}\n`
+export function planningDetails(name: string, steps: readonly PlannedStep[]): string {
+  return `**Plan: ${escaped(name)}**: reading the cluster\n\n${lines(steps).join('\n')}\n`
 }
 
 const legend = '✔ read now, ▸ would change, ◷ would wait, ? asks people, … checked during the run'
 const whole = 'The result of this workflow has the whole plan, with all commands and scripts.'
-
-function verdict({ verdict: said, lockedBy }: Plan): string {
-  const locked =
-    lockedBy === undefined
-      ? ''
-      : ` ${lockedBy.cluster === undefined ? escaped(lockLabel(lockedBy)) : 'The cluster'} is locked by ${escaped(lockedBy.run)} of ${escaped(lockedBy.by)}.`
-  if (said.kind === 'ready') return `It could run now.${locked}`
-  return `It would be refused at **${escaped(said.summary)}**: ${escaped(said.why, longText)}${locked}`
-}
-
-function membership({ membership: said }: Plan): readonly string[] {
-  if (said === undefined) return []
-  const { lowest, differences } = said
-  const changes = differences.map(({ member, what }) => `${member}: ${what.join(', ')}`).join('; ')
-  return [
-    `Lowest margin ${lowest.margin} (${lowest.up} of ${lowest.voters} voters)${lowest.summary === undefined ? '' : ` at ${escaped(lowest.summary)}`}. ${changes === '' ? 'The membership does not change.' : escaped(changes, longText)}`,
-  ]
-}
-
-function lists({ approvals, noReturn, open, warnings = [] }: Plan): string {
-  const parts = [
-    listed(
-      'Asks',
-      approvals.map(({ summary }) => summary),
-    ),
-    listed(
-      'No way back',
-      noReturn.map(({ summary, why }) => `after ${summary}: ${why}`),
-    ),
-    listed('Not known yet', open),
-    listed('Warnings', warnings),
-  ]
-  return parts
-    .filter((part) => part !== '')
-    .map((part) => `\n${part}\n`)
-    .join('')
-}
-
-const listed = (title: string, items: readonly string[]): string =>
-  items.length === 0
-    ? ''
-    : `${title}:\n\n${items
-        .slice(0, mostItems)
-        .map((item) => `- ${escaped(item, longText)}`)
-        .join('\n')}`
 
 function lines(all: readonly PlannedStep[], said?: PlanVerdict): readonly string[] {
   const steps = shownSteps(all, said?.kind === 'refused' ? said.step : undefined)

@@ -12,7 +12,7 @@ import type {
 import { recordOf } from '../../dsl/util/json.ts'
 import { isoTime, messageOf } from '../../dsl/util/text.ts'
 import { answerSpecOf } from '../interpreter/approval.ts'
-import { renderText } from '../interpreter/summary.ts'
+import { renderText, withoutBold } from '../interpreter/summary.ts'
 import { reachable } from '../interpreter/wait.ts'
 import {
   certaintyOf,
@@ -60,6 +60,8 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     step: here.path,
     summary: lines.summary(step, here),
     message: asks,
+    text: renderText(withoutBold(step.message), knownValues(here)),
+    ...(step.brief && { brief: renderText(withoutBold(step.brief), knownValues(here)) }),
     ...(step.by !== undefined && { by: step.by }),
     ...(people !== undefined && { people }),
     ...(harm && { harm }),

@@ -255,7 +255,7 @@ describe('a plan ends at', () => {
       madeMs: 0,
       durations: { runs: 0, byStep: {} },
     })
-    expect(details).toContain('It would be refused at **do**: not here')
+    expect(details).toContain('It would be refused at “do”: not here')
     expect(details).not.toContain('depends on the steps above')
   })
 
@@ -416,7 +416,7 @@ describe('a plan says', () => {
       ]),
       { inputs: { what: 'all' } },
     )
-    expect(approvals).toEqual([{ step: 'ok', summary: 'consent', message: 'Lose all?' }])
+    expect(approvals).toEqual([{ step: 'ok', summary: 'consent', message: 'Lose all?', text: 'Lose all?' }])
     expect(step('d').undo).toEqual(['h1: undo'])
     expect(noReturn).toEqual([{ step: 'e', summary: 'the end', why: 'it is gone' }])
   })

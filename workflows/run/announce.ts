@@ -14,9 +14,9 @@ import type { Announcing, NotifyRequest } from '../contract/notices.ts'
 import type { NoticeResult, Waiting } from '../contract/ports.ts'
 import type { RunResult } from '../contract/run-api.ts'
 import { phaseWords } from '../decisions/offers.ts'
-import { questionText, waitedFor } from '../interpreter/question-text.ts'
 import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
+import { questionView, noticeText } from '../../views/run/question.ts'
 
 /** The options of the activity `quorate.notify`. */
 export const notifying = {
@@ -78,7 +78,7 @@ export async function announceWaits(
     }
     const isOver = (): boolean => session.waiting?.ask !== ask || session.cancelRequested
     const summary = rowText(
-      `WAITS FOR ${waitedFor(waiting).toUpperCase()}: ${failure.summary}. See User Metadata.`,
+      `WAITS FOR ${questionView(waiting).waitsFor.toUpperCase()}: ${failure.summary}. See User Metadata.`,
     )
     session.announcing++
     const sent = [tell('waiting', 'waiting', waitText(session, waiting))]
@@ -97,11 +97,12 @@ export async function announceWaits(
 }
 
 function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): string {
-  const { terms = [], offers, ask } = waiting
+  const { how, choices } = questionView(waiting)
+  const { identity, startedBy, consoleUrl } = session
   return [
-    `${nameOf(session)} ${questionText(waiting, waitedMs)}`,
-    `Started by ${identityText(session.startedBy)}. The answers are: ${offers.join(', ')}. ${terms.join(' ')}`.trim(),
-    `To answer: quorate ${offers[0]} ${session.identity.id} --ask ${ask}`,
+    `${nameOf(session)} ${noticeText(waiting, waitedMs)}`,
+    `${how} Started by ${identityText(startedBy)}.`,
+    `To answer: ${consoleUrl === undefined ? '' : `${consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
   ].join('\n')
 }
 

@@ -33,23 +33,35 @@ test('a waiting run shows the failure and the possible decisions first', () => {
       step('last'),
     ],
   }
-  expect(checklist({ title: 'Move a member', view })).toBe(`**Move a member**: waiting for a decision
+  expect(checklist({ title: 'Move a member', view })).toBe(`**Move a member**: waits for a decision
 
-**h1: stop etcd** (step move/stop) failed: disk is full
+**h1: stop etcd failed**
+
+disk is full
 
 The rollback was withdrawn
 
-Waiting since 2026-11-21T08:00:00Z. To answer: *More Actions* → *Send an Update* → one of \`retry\`, \`abort\`, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate retry\`.
+The run cannot be rolled back.
 
-Not offered: \`skip\`, because the runbook does not allow it.
+Retry or abort.
 
-Not offered: \`rollback\`, because the old data is stale.
+To answer here: *More Actions* → *Send an Update*, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate retry\`:
 
-A rollback would undo, in this order: h2: a; h1: b.
+- \`retry\`: retry the step
+- \`abort\`: end the run and leave everything as it is
+
+**Details**
+
+Step move/stop, since 2026-11-21T08:00:00Z.
+
+- skip is not possible: the runbook does not allow it
+- rollback is not possible: the old data is stale
+
+Steps:
 
 - ✔ look (1.5 s)
-- ● move (*running*)
-- \u2003✖ h1: stop etcd (*failed, waits for a decision*, disk is full)
+- ● move
+- \u2003✖ h1: stop etcd (failed, waits)
 - ○ last
 `)
 })
@@ -64,11 +76,11 @@ test('a wait shows its start and end', () => {
     ],
   }
   expect(checklist({ title: 'Rest', view })).toContain(`- ✔ wait 30s (30.0 s)
-- ● wait 1m (*running*, since 2026-11-21T08:00:00Z, until 2026-11-21T08:01:00Z)
+- ● wait 1m (since 2026-11-21T08:00:00Z, until 2026-11-21T08:01:00Z)
 `)
 })
 
-test('an approval shows the whole message, and how to answer', () => {
+test('an approval without a brief shows its whole Markdown', () => {
   const asking: Waiting = {
     ...waiting,
     failure: { ...waiting.failure, message: 'nobody had approved it', summary: 'lose data' },
@@ -81,29 +93,23 @@ test('an approval shows the whole message, and how to answer', () => {
     waiting: asking,
     steps: [step('lose data', { status: 'asking' })],
   }
-  expect(checklist({ title: 'Restore', view })).toBe(`**Restore**: waiting for a decision
-
-**lose data** (step move/stop) waits for an approval since 2026-11-21T08:00:00Z:
+  expect(checklist({ title: 'Restore', view })).toContain(`**lose data**
 
 | host | lost |
 |---|---|
 | h1 | **all** |
 
-To answer: *More Actions* → *Send an Update* → one of \`approve\`, \`reject\`, \`rollback\`, \`abort\`, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate approve\`.
-
 The rollback was withdrawn
 
-A rollback would undo, in this order: h2: a; h1: b.
-
-- ? lose data (*waits for an answer*)
+Approve or reject.
 `)
 })
 
 test.each([
   [
     'paused',
-    { pausedBy: { by: 'ada' } },
-    'Paused by ada (unverified). To resume it: *More Actions* → *Send an Update* → `resume`.',
+    { paused: { by: 'ada', reason: '', sinceMs: 0 } },
+    'Paused by ada (unverified) at 1970-01-01T00:00:00Z\n\nTo resume it: *More Actions* → *Send an Update* → `resume`.',
   ],
   [
     'queued',
@@ -118,7 +124,7 @@ test.each([
         running: true,
       },
     },
-    'The cluster demo is locked by the run r1 of bob since 1970-01-01T00:00:00Z.',
+    'Waiting for the lock of demo. r1 of bob has held it since 1970-01-01T00:00:00Z.',
   ],
   ['failed', { outcome: 'Failed at "x": y.' }, 'Failed at "x": y.'],
 ] as const)('%s', (phase, rest, line) => {
@@ -185,18 +191,7 @@ test('manual work shows the terms, the text to type and the number of the questi
       approval,
     },
   }
-  expect(checklist({ title: 'Swap', view })).toBe(`**Swap**: waiting for a decision
-
-**swap it** (step swap, question 4) has to be done by hand since 1970-01-01T00:00:00Z:
-
-Swap the **disk**.
-
-Only the role operator (ada) may answer. To confirm it, "h\\_1" has to be typed.
-
-When it is done, or cannot be done: *More Actions* → *Send an Update* → one of \`confirm\`, \`reject\`, \`abort\`, with \`{"ask": 4, "typed": "h_1", "by": "…", "comment": "…"}\`. Or use \`quorate confirm --ask 4\`.
-
-Not offered: \`rollback\`, because there is nothing to roll back.
-
-
-`)
+  expect(checklist({ title: 'Swap', view })).toMatch(
+    /Swap the \*\*disk\*\*.*type "h\\_1".*\{"ask": 4, "typed": "h_1",.*quorate confirm --ask 4.*Only the role operator \(ada\).*nothing to roll back/s,
+  )
 })

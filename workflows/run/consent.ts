@@ -29,6 +29,6 @@ export function consentFor(
   const isPlain = !approval.manual && !approval.answer && approval.overrides === undefined
   const isSigned = policy?.unsigned !== 'refuse' || author.signer !== undefined
   const emergency = author.emergency && { signer: author.signer }
-  const why = whyNotAllowed({ decision: 'approve', by: author.by, policy, requester, approval, emergency })
+  const why = whyNotAllowed({ ...author, decision: 'approve', policy, requester, approval, emergency })
   return isPlain && isSigned && why === undefined ? consent : undefined
 }

@@ -82,7 +82,7 @@ describe('two starts on one cluster', () => {
     })
     expect(end.message).toBe(
       `${cluster} is locked by the run ${first.workflowId} (holds), started by ada at ${new Date(startedMs).toISOString()}. ` +
-        'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or the memo "wait": true.',
+        'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.',
     )
     go()
     await first.result()
@@ -108,7 +108,7 @@ describe('two starts on one cluster', () => {
     )
     expect(queuedBehind).toMatchObject({ run: first.workflowId, running: true })
     const { currentDetails } = await second.query<{ currentDetails: string }>('__temporal_workflow_metadata')
-    expect(currentDetails).toContain(`is locked by the run ${first.workflowId}`)
+    expect(currentDetails).toContain(`${first.workflowId} of the starter has held it`)
     go()
     await Promise.all([first.result(), second.result()])
     expect(await isFree(cluster)).toBe(true)

@@ -104,7 +104,7 @@ async function queue(session: RunSession, wait: () => Promise<void>): Promise<vo
 }
 
 const advice =
-  'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or the memo "wait": true.'
+  'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
 
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()

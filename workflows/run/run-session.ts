@@ -53,6 +53,7 @@ import { memoOf } from './run-memo.ts'
 import { untilAllWait } from './turns.ts'
 import type { Decidable } from '../decisions/updates.ts'
 import { decidersOf, termsOf } from '../decisions/who-may.ts'
+import { leadText } from '../../views/run/question.ts'
 
 type Pause = NonNullable<RunStatus['paused']>
 
@@ -378,6 +379,7 @@ export class RunSession implements Decidable {
       summary: failure.summary,
       what: approval ? askedFor(approval) : failure.kind,
       message: (approval?.message ?? failure.message).slice(0, longestMessage),
+      ...(approval?.brief !== undefined && { brief: leadText(waiting) }),
       ...(approval?.by !== undefined && { by: approval.by }),
       ...(approval?.people !== undefined && { people: approval.people }),
       ...(approval?.notRequester !== undefined && { notRequester: true }),
@@ -413,6 +415,10 @@ export class RunSession implements Decidable {
     return { ...this.#view, ...(waiting ? { waiting } : {}), phase: this.phase }
   }
 
+  get consoleUrl(): string | undefined {
+    return this.#loaded?.consoleUrl
+  }
+
   get title(): string {
     const { workflowType } = this.#info
     return this.#loaded?.program.title ?? (workflowType === incidentWorkflow ? 'Alert' : workflowType)
@@ -433,8 +439,9 @@ export class RunSession implements Decidable {
         reason: memoOf().reason,
         outputs: this.#outputs,
         reportUrl: this.#loaded?.reportUrl,
+        consoleUrl: this.consoleUrl,
         recovery: this.#recovery && recoveryLines(this.#recovery),
-        ...(this.#pause ? { pausedBy: this.#pause } : {}),
+        ...(this.#pause ? { paused: this.#pause } : {}),
         ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
         ...(this.#outcome !== undefined && { outcome: this.#outcome }),
         ...(this.#availability ? { availability: availabilityLines(this.#availability) } : {}),

@@ -37,7 +37,6 @@ import { holdLock, type Release } from './run-lock.ts'
 import { overridesSaid } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
 import { besideRecovery } from '../../views/recovery.ts'
-import { nextLines, outputLines } from './output-lines.ts'
 import { pacer } from './pace.ts'
 import { packed, unpacked } from './packed.ts'
 import { policyPorts } from './policy-ports.ts'
@@ -48,6 +47,7 @@ import { TemporalPorts } from './temporal-ports.ts'
 import { Turns } from './turns.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { openUpdates } from '../decisions/updates.ts'
+import { nextLines, outputLines } from './markdown-lines.ts'
 
 /** The data that one execution of a run passes to the next. */
 export interface Carried {

@@ -22,6 +22,8 @@ export interface ContinuousPorts {
   onProgress(whole: WholeTimes): void
   /** Called while a problem lasts, with a key that tells it from the cluster's others. */
   raise(problem: string, text: string): void
+  /** True while a run holds the cluster's lock. */
+  isLocked(): Promise<boolean>
   /** Called while it does not exist. */
   resolve(problem: string, text: string): void
   /** False while another worker may have the cluster. Changes are stored then, and nothing else is done. */
@@ -58,6 +60,7 @@ class Backup {
   readonly #upkeeps = new WeakMap<PlaceKeeper, Upkeep>()
   #snapshots: readonly BackupManifest[] = []
   #asked = { times: 0, nextMs: 0 }
+  #locked = { atMs: 0, is: false }
 
   constructor(ports: ContinuousPorts) {
     this.#ports = ports
@@ -124,7 +127,7 @@ class Backup {
         const next = await environment.inventory().catch(() => last)
         if (next !== last && settingsIn(next) !== settingsIn(inventory)) return next
         last = next
-        this.#tellOfLag(cluster.name)
+        await this.#tellOfLag(cluster.name)
       }
       return undefined
     } finally {
@@ -170,18 +173,25 @@ class Backup {
     this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
   }
 
-  #tellOfLag(name: string): void {
+  async #tellOfLag(name: string): Promise<void> {
     for (const keeper of this.#keepers.values()) {
       const { place, end, trouble } = keeper
       const what = `The continuous backup of ${name} to ${place.host}`
       const since = end ? `is whole only up to ${new Date(end.wholeMs).toISOString()}` : 'has not begun'
       const isBehind = Date.now() - (end?.wholeMs ?? 0) > behindMs
       if (!isBehind) this.#ports.resolve(`behind/${place.host}`, `${what} works again.`)
-      else if (Date.now() - this.#startMs > behindMs)
+      else if (Date.now() - this.#startMs > behindMs && !(keeper.isClusterDown && (await this.#isAtWork())))
         this.#ports.raise(`behind/${place.host}`, `${what} ${since}. ${trouble}`.trim())
       if (this.#baseOf(keeper))
         this.#ports.resolve(`gap/${place.host}`, `${what} has a snapshot from after its gap.`)
     }
+  }
+
+  /** A run that has stopped the cluster, or recovers it, tells people itself. */
+  async #isAtWork(): Promise<boolean> {
+    if (Date.now() - this.#locked.atMs > (this.#locked.is ? lookEveryMs : behindMs))
+      this.#locked = { atMs: Date.now(), is: await this.#ports.isLocked().catch(() => false) }
+    return this.#locked.is
   }
 
   /** Does work that only one worker may do. `work` returns false if it had to wait. The second failure in a row is told. */

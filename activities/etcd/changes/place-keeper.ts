@@ -41,6 +41,8 @@ export class PlaceKeeper {
   end: ChainEnd | undefined
   /** The last failure, until more is stored. */
   trouble = ''
+  /** No member has answered since the last failure. */
+  isClusterDown = false
   #broken: string | undefined
   #stalledAt: number | undefined
 
@@ -64,6 +66,7 @@ export class PlaceKeeper {
   }
 
   #note(error: unknown): void {
+    this.isClusterDown = error instanceof NoMemberServes
     const stallsAgain = error instanceof WatchStalled && this.#stalledAt === this.end?.last
     if (error instanceof WatchStalled) this.#stalledAt = this.end?.last
     if (
@@ -82,6 +85,7 @@ export class PlaceKeeper {
     this.end ??= await this.#readEnd(world, files, (await firstAnswering(world, hosts)).clusterId)
     const { host, clusterId, ...proof } = await firstAnswering(world, hosts)
     const { revision, askedMs } = proof
+    this.isClusterDown = false
     const isSame = this.end?.chain.clusterId === clusterId
     const behind = isSame ? revision - (this.end?.last ?? 0) : 0
     if (behind < 0) this.#broken = `The cluster has gone back to the revision ${revision}.`
@@ -134,6 +138,8 @@ export class PlaceKeeper {
   }
 }
 
+class NoMemberServes extends ActionError {}
+
 async function firstAnswering({ etcd, signal }: KeeperWorld, hosts: readonly string[]) {
   const askedMs = Date.now()
   const stop = new AbortController()
@@ -148,7 +154,7 @@ async function firstAnswering({ etcd, signal }: KeeperWorld, hosts: readonly str
     return await Promise.any(asked)
   } catch (error) {
     const [first]: unknown[] = error instanceof AggregateError ? error.errors : [error]
-    throw new ActionError(`No member serves a read through the quorum. ${messageOf(first)}`)
+    throw new NoMemberServes(`No member serves a read through the quorum. ${messageOf(first)}`)
   } finally {
     stop.abort()
   }

@@ -7,6 +7,7 @@ import { latest, noPoint, restorePoint } from '../changes/point.ts'
 import { servingEndpoint } from '../inspect/serving-endpoint.ts'
 import { findBeforeDeletion, hasRevision } from './last-deletion.ts'
 import { selectionInputs, selectionOf } from './selection.ts'
+import { fieldsOf } from '../../common/given.ts'
 
 export const keysLocate = defineAction({
   name: 'keys.locate',
@@ -20,6 +21,7 @@ export const keysLocate = defineAction({
     point: restorePoint.describe('That state'),
   }),
   example: { cluster: 'demo', prefix: 'config/', time: '10m' },
+  complete: (given) => ({ ...given, point: { ...noPoint, ...fieldsOf(given['point']) } }),
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async (asked, context) => {

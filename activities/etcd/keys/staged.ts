@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { jsonIn } from '../../common/as-json.ts'
 import { RefusedError } from '../../common/failure.ts'
@@ -64,6 +65,15 @@ const mostNamed = 20
 
 /** Names the first keys, as text. */
 export function keyNames(keys: readonly { readonly key: Buffer }[]): string[] {
-  const names = keys.slice(0, mostNamed).map(({ key }) => JSON.stringify(key.toString('utf8', 0, 200)))
+  const names = keys.slice(0, mostNamed).map(({ key }) => keyText(key))
   return keys.length > mostNamed ? [...names, `${keys.length - mostNamed} more`] : names
+}
+
+/** A key that is no text shows its bytes, and a long one its end too, so that different keys look different. */
+function keyText(key: Buffer): string {
+  const textOf = (part: Buffer) =>
+    isUtf8(key)
+      ? JSON.stringify(part.toString())
+      : `"${part.toString('latin1').replace(/[^ !#-[\]-~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)}"`
+  return key.length <= 200 ? textOf(key) : `${textOf(key.subarray(0, 120))} … ${textOf(key.subarray(-80))}`
 }

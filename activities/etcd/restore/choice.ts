@@ -26,7 +26,9 @@ export const surveyed = fieldsFrom(
 )
   .extend({
     hosts: z.array(
-      fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId'),
+      fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
+        leaderLostAt: hostView.shape.leaderLostAt.default(''),
+      }),
     ),
   })
   .describe('The output of recover.survey')

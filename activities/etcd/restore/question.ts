@@ -10,6 +10,7 @@ import { recoveryChoice, recoveryRequest } from './choice.ts'
 import { placement } from './plan.ts'
 import { distributed } from './snapshot-distribute.ts'
 import { verified } from './snapshot-verify.ts'
+import { briefOf } from './question-brief.ts'
 
 const text = z.string()
 
@@ -26,6 +27,7 @@ const input = z.strictObject({
 })
 
 const output = z.strictObject({
+  brief: text.describe('Problem, action and consequences in a few short lines'),
   problem: text.describe('What is wrong'),
   action: text.describe('What will be done'),
   consequences: text.describe('What is lost, and whether that can be undone'),
@@ -74,6 +76,7 @@ export const recoverQuestion = definePureAction({
     const state = survey.verdict === 'yes' ? 'has lost its quorum' : 'has no quorum that can be reached'
     return {
       ...figures,
+      brief: linesOf(briefOf(asked, figures)),
       problem: survey.lost
         ? `${cluster} ${state}. ${headline}`
         : `${cluster} is healthy, but will go back in time.`,

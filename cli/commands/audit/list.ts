@@ -4,16 +4,25 @@ import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
-import { type Command, type Flags, type FlagSpec, unknownName } from '../../command.ts'
+import {
+  type Command,
+  type Flags,
+  type FlagSpec,
+  unknownName,
+  type Invocation,
+  UsageError,
+} from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { roomIn, table } from '../../view/table.ts'
-import { plainLine } from '../../view/terminal.ts'
+import { plainLine, hanging } from '../../view/terminal.ts'
+import type { RecoveryRow } from '../../../audit/report/recoveries.ts'
+import type { Archive } from '../../../audit/record/archive.ts'
 
 const filterFlags: Readonly<Record<string, FlagSpec>> = {
   cluster: { type: 'string', value: 'CLUSTER', help: 'runs on this cluster' },
-  runbook: { type: 'string', value: 'RUNBOOK', help: 'runs of this runbook' },
+  runbook: { type: 'string', value: 'RUNBOOK', help: 'runs of this runbook, or of several: a,b' },
   by: { type: 'string', value: 'PERSON', help: 'runs that this person started or decided in' },
   outcome: {
     type: 'string',
@@ -30,22 +39,36 @@ const filterFlags: Readonly<Record<string, FlagSpec>> = {
 
 export const list: Command = {
   name: 'audit list',
-  usage: '[TEXT] [--cluster C] [--runbook R] [--by PERSON] [--outcome O] [--since WHEN] [--until WHEN]',
+  usage:
+    '[TEXT] [--recoveries [--csv]] [--cluster C] [--runbook R] [--by PERSON] [--outcome O] [--since WHEN] [--until WHEN]',
   summary: 'list the runs on record, newest first',
   details:
     'TEXT filters by the ID, the runbook, the cluster, the reason and the result. The record also has runs that Temporal has forgotten.',
   flags: {
     ...filterFlags,
-    limit: { type: 'string', value: 'N', help: 'the maximum number of runs (default 20)' },
+    recoveries: {
+      type: 'boolean',
+      help: 'list recoveries and restores, with cause, approver, outage and lost writes',
+    },
+    csv: { type: 'boolean', help: 'with --recoveries: print CSV for a spreadsheet' },
+    limit: {
+      type: 'string',
+      value: 'N',
+      help: 'the maximum number of runs (default 20; of recoveries 1000)',
+    },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withRecord(invocation, async (store) => {
       const { flags, terminal, positionals } = invocation
-      const limit = limitOf(flags, 20)
-      const [text] = positionals
-      const { runs: rows, total } = await store.runs({ ...queryOf(flags), limit, ...(text ? { text } : {}) })
+      const [[text], runbooks] = [positionals, flags.text('runbook')?.split(',')]
+      const among = runbooks && (await store.runKinds()).filter(({ runbook }) => runbooks.includes(runbook))
+      const query = { ...queryOf(flags), among, text: text || undefined }
+      if (flags.on('recoveries'))
+        return printRecoveries(store, { ...query, limit: limitOf(flags, 1000) }, invocation)
+      if (flags.on('csv')) throw new UsageError('--csv needs --recoveries.')
+      const { runs: rows, total } = await store.runs({ ...query, limit: limitOf(flags, 20) })
       const { examineRuns } = await import('../../../audit/report/listed.ts')
       const runs = await examineRuns(store, rows)
       if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
@@ -61,13 +84,36 @@ export const list: Command = {
     }),
 }
 
+async function printRecoveries(store: Archive, query: RunQuery, { flags, terminal }: Invocation) {
+  const { listRecoveries, lostText, recoveriesCsv } = await import('../../../audit/report/recoveries.ts')
+  const listed = await listRecoveries(store, query)
+  const linesOf = (row: RecoveryRow) => [
+    plainLine(`${row.began}  ${row.cluster}  ${outcomeLabel(row.outcome).word}  ${row.workflow}`),
+    ...Object.entries({
+      cause: row.cause,
+      requester: row.requester,
+      approver: row.approvers.join(', ') || 'nobody',
+      outage: row.outage,
+      lost: lostText(row),
+    }).flatMap(([name, said]) => hanging(said, roomIn(terminal), `  ${name.padEnd(11)}`, 13)),
+  ]
+  if (flags.on('json')) terminal.out(JSON.stringify(listed, null, 2))
+  else if (flags.on('csv')) terminal.write(recoveriesCsv(listed.recoveries))
+  else
+    terminal.out(
+      listed.recoveries.map((row) => linesOf(row).join('\n')).join('\n\n') ||
+        'No such recovery is on record.',
+    )
+  if (!listed.isComplete) terminal.err('There are more. Use --limit or more filters.')
+  return exitCodes.done
+}
+
 function queryOf(flags: Flags): RunQuery {
   const outcome = flags.text('outcome')
   if (outcome !== undefined && !Object.hasOwn(outcomes, outcome))
     throw unknownName('outcome', outcome, Object.keys(outcomes))
   const query = {
     cluster: flags.text('cluster'),
-    runbook: flags.text('runbook'),
     person: flags.text('by'),
     outcome,
     sinceMs: momentOf('since', flags.text('since')),

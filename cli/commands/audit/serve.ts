@@ -5,7 +5,7 @@ import { canonicalName } from '../../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../../dsl/program/incident.ts'
 import { readRules } from '../../files/read-rules.ts'
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
-import { type Command, UsageError } from '../../command.ts'
+import { type Command, UsageError, type Flags } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp } from '../../home.ts'
 import { onInterrupt } from '../../interrupt.ts'
@@ -39,9 +39,7 @@ that the policy lets them \`look\` at.`,
   positionals: { min: 0, max: 0 },
   async run(invocation) {
     const { flags, terminal, environment } = invocation
-    const port = Number(flags.text('port') ?? 8234)
-    if (!Number.isInteger(port) || port < 0 || port > 65_535)
-      throw new UsageError('--port needs a number from 0 to 65535.')
+    const port = portOf(flags, 8234)
     const host = flags.text('host')
     const verify = await trustOf(flags)
     const header = flags.text('user-header')?.toLowerCase()
@@ -69,9 +67,7 @@ that the policy lets them \`look\` at.`,
         terminal.err(
           'Warning: the pages have no login, and other machines can reach this address. Put a login before them: docs/deploy.md.',
         )
-      const interrupt = onInterrupt()
-      if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
-      interrupt.release()
+      await untilInterrupted()
       await site.close()
       return exitCodes.done
     })
@@ -95,7 +91,19 @@ async function readViewer(environment: NodeJS.ProcessEnv, user: string): Promise
   }
 }
 
-function listenError(error: unknown, port: number): unknown {
+export function portOf(flags: Flags, preset: number): number {
+  const port = Number(flags.text('port') ?? preset)
+  if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port
+  throw new UsageError('--port needs a number from 0 to 65535.')
+}
+
+export async function untilInterrupted(): Promise<void> {
+  const interrupt = onInterrupt()
+  if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
+  interrupt.release()
+}
+
+export function listenError(error: unknown, port: number): unknown {
   const code = codeOf(error)
   if (code === 'EADDRINUSE')
     return new UsageError(

@@ -6,6 +6,10 @@ import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
 import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
+import { outcomeLabel } from '../../../audit/report/words.ts'
+import { elapsed } from '../../../dsl/util/duration.ts'
+import { identityText } from '../../../dsl/policy/person.ts'
+import { recoveryHeadline } from '../../../views/recovery.ts'
 
 export const show: Command = {
   name: 'audit show',
@@ -26,9 +30,25 @@ export const show: Command = {
       const { run } = await findRecorded(store, positionals[0] ?? '')
       const events = eventsOf(store, run, flags.text('host'))
       if (flags.on('json')) for await (const { text } of events) terminal.out(text)
-      else await printEvents(events, invocation)
+      else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
       return sayIfChanged(terminal, await verifyRecorded(store, run))
     }),
+}
+
+/** The summary comes last, where a terminal shows it without scrolling. */
+async function printSummary(store: Archive, run: string, { terminal, flags }: Invocation): Promise<void> {
+  if (flags.on('host')) return
+  const { readReport } = await import('../../../audit/report/build.ts')
+  const { answer, recovery } = (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
+  if (answer === undefined) return
+  const { workflow, outcome, startedMs, endedMs, by = '' } = answer
+  const summary = `${workflow}: ${outcomeLabel(outcome).word} after ${elapsed(endedMs - startedMs)}, started by ${identityText({ ...answer, by })}.`
+  const lines = [
+    summary,
+    ...(recovery ? [recoveryHeadline(recovery)] : []),
+    `More: quorate audit report ${workflow}`,
+  ]
+  terminal.out(['', ...lines.map((line) => plainLine(line))].join('\n'))
 }
 
 /** Throws `UsageError` if the run has no event of the host. */

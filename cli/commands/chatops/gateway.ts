@@ -13,6 +13,7 @@ gateway's key under \`signers\`. Optional settings:
   QUORATE_CHATOPS_RATE      the server's limit for the bot, like 10/50s
   QUORATE_CHATOPS_METRICS   HOST:PORT for metrics
   QUORATE_REMIND            the time until the first reminder (default 15m)
+  QUORATE_CONSOLE_URL       the address of \`quorate serve\`, for links
   QUORATE_AUDIT_URL         the address of \`quorate audit serve\`, for links`
 
 export const matrix = gateway('matrix', {

@@ -58,7 +58,7 @@ export async function serveChat(
 function chatSettings(environment: NodeJS.ProcessEnv) {
   const duration = (name: string, preset: string) =>
     positiveDurationOf(name, setting(environment, name) ?? preset)
-  const auditUrl = setting(environment, 'QUORATE_AUDIT_URL')
+  const auditUrl = setting(environment, 'QUORATE_AUDIT_URL') ?? setting(environment, 'QUORATE_CONSOLE_URL')
   const announce = setting(environment, 'QUORATE_CHATOPS_ANNOUNCE') ?? 'on'
   if (announce !== 'on' && announce !== 'off')
     throw new UsageError(`QUORATE_CHATOPS_ANNOUNCE is "${announce}", but must be on or off.`)

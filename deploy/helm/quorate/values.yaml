@@ -26,3 +26,14 @@ stopWaitSeconds: 300
 
 resources:
   requests: { cpu: 250m, memory: 512Mi }
+
+# The console needs a login and a policy: see docs/console.md. Put an Ingress with TLS before its Service.
+console:
+  enabled: false
+  replicas: 1
+  # A Secret with console.pem, the key that the console signs with.
+  keys: quorate-console-keys
+  # A Secret with QUORATE_AUDIT and the QUORATE_OIDC_ variables.
+  secretSettings: quorate-console-settings
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }

@@ -2,14 +2,14 @@ import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
 import { escaped } from '../../workflows/interpreter/escaped.ts'
 import { markdownLines } from './markdown.ts'
-import { lineText } from './message.ts'
+import { lineText } from './lines.ts'
 
 test.each([
   ['Move **etcd-1** to h4?', ['Move ', { kind: 'strong', text: 'etcd-1' }, ' to h4?']],
   ['2 ** 3', ['2 ', '** 3']],
   ['\\*\\*no\\*\\*', ['**no**']],
 ])('%s', (markdown, spans) => {
-  expect(markdownLines(markdown)).toEqual([{ kind: 'text', spans }])
+  expect(markdownLines(markdown)).toMatchObject([{ kind: 'text', spans }])
 })
 
 test('an escaped value stays as it is, and is never bold', () => {

@@ -1,4 +1,4 @@
-import { type Line, type Span, text } from './message.ts'
+import { type Line, type Span, text } from './lines.ts'
 
 /**
  * The lines of an `Approval.markdown`. Only `**bold**` is rendered; other markup stays text. Values that were filled in
@@ -8,7 +8,7 @@ export const markdownLines = (markdown: string): readonly Line[] =>
   markdown
     .trimEnd()
     .split('\n')
-    .map((line) => text(...spansOf(line.trimEnd())))
+    .map((line) => ({ ...text(...spansOf(line.trimEnd())), markdown: line }))
 
 const spansOf = (line: string): readonly Span[] =>
   line.split(/(?<!\\)\*\*/).map((part, at, { length }) => {

@@ -1,16 +1,29 @@
-/** A timeline of backups. All times are in UTC. */
-export interface TimelineView {
-  readonly id: string
-  readonly state: 'current' | 'earlier' | 'abandoned' | 'other' | 'unknown'
-  /** The members that its snapshots were taken from. */
-  readonly members: readonly string[]
-  /** The restore that began it. */
-  readonly restore: { readonly at: string; readonly parent: string; readonly revision: number } | null
-  /** The times that can be restored, the earliest first. */
-  readonly ranges: readonly { readonly from: string; readonly until: string }[]
-}
+import { z } from 'zod'
 
-const states: Readonly<Record<TimelineView['state'], string>> = {
+const time = (meaning: string) => z.string().describe(`${meaning}, in UTC`)
+
+export const timelineView = z.strictObject({
+  id: z.string().describe('ID of the timeline'),
+  state: z
+    .enum(['current', 'earlier', 'abandoned', 'other', 'unknown'])
+    .describe('What it is to the cluster'),
+  members: z.array(z.string()).describe('The members that its snapshots were taken from'),
+  restore: z
+    .strictObject({
+      at: time('Its time'),
+      parent: z.string().describe('The restored timeline'),
+      revision: z.int().describe('Its last restored revision'),
+    })
+    .nullable()
+    .describe('The restore that began it'),
+  ranges: z
+    .array(z.strictObject({ from: time('The first time'), until: time('The last time') }))
+    .describe('The times that can be restored, the earliest first'),
+})
+
+export type TimelineView = z.output<typeof timelineView>
+
+export const timelineStates: Readonly<Record<TimelineView['state'], string>> = {
   current: 'current',
   earlier: 'replaced by a restore',
   abandoned: 'abandoned',
@@ -58,7 +71,7 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
       const hidden = ranges.length - mostRanges
       return [
         `${bar(timeline)} ${id}${members.length > 0 ? ` (${members.join(', ')})` : ''}`,
-        `    ${states[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
+        `    ${timelineStates[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
         ...(hidden > 0 ? [`    ${hidden} earlier ranges (--json has all)`] : []),
         ...ranges
           .slice(-mostRanges)

@@ -1,0 +1,125 @@
+import { identityText } from '../../dsl/policy/person.ts'
+import { isoTime } from '../../dsl/util/text.ts'
+import { causeText, lossText, lostWindow, outageBounds, outageText } from '../../views/recovery.ts'
+import type { RunQuery, RunRow, Store } from '../record/store.ts'
+import { readReport } from './build.ts'
+import { mayRecover } from './listed.ts'
+import type { Archive } from '../record/archive.ts'
+
+/** A recovery or a planned restore in a list. Times are in UTC. `null` is unknown, or for lost writes that there are none. */
+export interface RecoveryRow {
+  readonly run: string
+  readonly workflow: string
+  readonly began: string
+  readonly cluster: string
+  readonly planned: boolean
+  readonly cause: string
+  readonly requester: string
+  readonly approvers: readonly string[]
+  readonly outage: string
+  readonly outageLeastMs: number | null
+  readonly outageMostMs: number | null
+  readonly lost: string
+  readonly lostFrom: string | null
+  readonly lostUntil: string | null
+  readonly outcome: string
+}
+
+export const mostRecoveries = 1000
+
+/** Lists the runs that found a quorum lost or restored a cluster, newest first. Throws `StoreError`. */
+export async function listRecoveries(store: Archive, query: RunQuery) {
+  const kinds = query.among ?? (await store.runKinds())
+  const recovering = new Set<string>()
+  for (const runbook of new Set(kinds.map((kind) => kind.runbook)))
+    if ((await store.runs({ runbook, limit: 20 })).runs.some(mayRecover)) recovering.add(runbook)
+  const among = kinds.filter(({ runbook }) => recovering.has(runbook))
+  const { limit = mostRecoveries } = query
+  const recoveries: RecoveryRow[] = []
+  for (let after: string | undefined; ;) {
+    const { runs, next } = await store.runs({ ...query, among, after, limit: 200 })
+    for (const run of runs.filter(({ ended }) => ended?.outcome !== 'planned')) {
+      const row = await readRow(store, run)
+      if (row && recoveries.length === limit) return { recoveries, isComplete: false }
+      if (row) recoveries.push(row)
+    }
+    if ((after = next) === undefined) return { recoveries, isComplete: true }
+  }
+}
+
+async function readRow(
+  store: Store,
+  { run, workflow, beganMs, began, requester }: RunRow,
+): Promise<RecoveryRow | undefined> {
+  const {
+    recovery,
+    answer,
+    decisions = [],
+  } = (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
+  if (recovery === undefined || answer === undefined) return undefined
+  const approvals = decisions
+    .flatMap(({ answers }) => answers)
+    .filter((one) => one.accepted && one.decision === 'approve')
+  const [{ leastMs = null, mostMs = null }, { fromMs, untilMs } = {}] = [
+    outageBounds(recovery),
+    lostWindow(recovery),
+  ]
+  return {
+    run,
+    workflow,
+    began: isoTime(beganMs),
+    cluster: began?.cluster ?? '',
+    planned: recovery.planned === true,
+    cause: causeText(recovery),
+    requester: identityText(requester ?? began ?? { by: '' }),
+    approvers: [...new Set(approvals.map(identityText))],
+    outage: outageText(recovery),
+    outageLeastMs: leastMs,
+    outageMostMs: mostMs,
+    lost: lossText(recovery.source),
+    lostFrom: fromMs === undefined ? null : isoTime(fromMs),
+    lostUntil: untilMs === undefined ? null : isoTime(untilMs),
+    outcome: answer.outcome,
+  }
+}
+
+/** `an unknown number of writes, between … and …` */
+export const lostText = ({ lost, lostFrom, lostUntil }: RecoveryRow): string =>
+  lostUntil === null
+    ? lost
+    : `${lost}, ${lostFrom === null ? 'before' : `between ${lostFrom} and`} ${lostUntil}`
+
+const columns = [
+  'began',
+  'cluster',
+  'planned',
+  'cause',
+  'requester',
+  'approvers',
+  'outageLeastMs',
+  'outageMostMs',
+  'lost',
+  'lostFrom',
+  'lostUntil',
+  'outcome',
+  'workflow',
+  'run',
+] as const
+
+/** RFC 4180, with a byte order mark, without which Excel takes UTF-8 for another encoding. */
+export const recoveriesCsv = (rows: readonly RecoveryRow[]): string =>
+  `\uFEFF${[columns, ...rows.map((row) => columns.map((name) => row[name]))].map((cells) => `${cells.map(cellOf).join(',')}\r\n`).join('')}`
+
+/**
+ * A spreadsheet takes a text with one of these first characters for a formula, and may split a line at a semicolon. Source:
+ * OWASP, "CSV Injection". It would also turn a name such as `1e5` or `3-4` into a number or a date.
+ */
+function cellOf(value: RecoveryRow[keyof RecoveryRow]): string {
+  if (value === null || typeof value === 'number' || typeof value === 'boolean') return String(value ?? '')
+  const text = [value]
+    .flat()
+    .join(', ')
+    .replace(/\p{C}/gu, ' ')
+    .replace(/(^|;)(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'")
+  return `"${/^[\d\s.,:/eE-]+$/.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`
+}

@@ -1,0 +1,67 @@
+import { table } from '../report/document.ts'
+import { html } from '../report/markup.ts'
+import {
+  listRecoveries,
+  lostText,
+  mostRecoveries,
+  recoveriesCsv,
+  type RecoveryRow,
+} from '../report/recoveries.ts'
+import { counted, moment } from '../report/times.ts'
+import { badge, outcomeLabel } from '../report/words.ts'
+import { field, page, runPath } from './frame.ts'
+import { runQuery } from './list.ts'
+import type { Query } from './request.ts'
+import type { SiteResponse } from './response.ts'
+import type { RunPages } from './run.ts'
+
+/** The recoveries of a time, by default of the last 90 days. With `format`, they are a file. */
+export async function recoveriesPage({ store }: RunPages, query: Query): Promise<SiteResponse> {
+  const asked = runQuery(query)
+  const { sinceMs = (asked.untilMs ?? Date.now()) - 90 * 86_400_000 } = asked
+  const listed = await listRecoveries(store, { ...asked, sinceMs })
+  const { recoveries, isComplete } = listed
+  const format = query.text('format')
+  if (format === 'csv')
+    return { type: 'text/csv; charset=utf-8', body: recoveriesCsv(recoveries), saveAs: 'recoveries.csv' }
+  if (format === 'json')
+    return { type: 'application/json', body: JSON.stringify(listed, null, 2), saveAs: 'recoveries.json' }
+  return page('Recoveries', [
+    html`<form class="filter" role="search" aria-label="Filter recoveries">
+        ${field(query, 'cluster', 'Cluster')} ${field(query, 'person', 'Started or decided by')}
+        ${field(query, 'since', 'Started on or after', 'date')}
+        ${field(query, 'until', 'Started on or before', 'date')}
+        <div><button>Filter</button></div>
+      </form>
+      <p role="status">
+        ${counted(recoveries.length, 'recovery', 'recoveries')} since ${moment(sinceMs).slice(0, 10)}.
+        ${!isComplete && `Only the newest ${mostRecoveries} are listed: choose a shorter time.`} Download as
+        <a href="${query.with('/recoveries', { format: 'csv' })}">CSV</a> or
+        <a href="${query.with('/recoveries', { format: 'json' })}">JSON</a>.
+      </p>`,
+    recoveries.length > 0 && table('Recoveries, newest first', heads, recoveries.map(rowOf), 'cards'),
+  ])
+}
+
+const heads = [
+  'Started (UTC)',
+  'Cluster',
+  'Cause',
+  'Requester',
+  'Approver',
+  'Outage',
+  'Lost writes',
+  'Outcome',
+]
+
+const rowOf = (row: RecoveryRow) =>
+  html`<tr>
+    <th scope="row"><a href="${runPath(row.run)}">${moment(Date.parse(row.began))}</a></th>
+    <td data-of="Cluster:">${row.cluster}</td>
+    <td data-of="Cause:">${row.cause}</td>
+    <td data-of="Requester:">${row.requester}</td>
+    <td data-of="Approver:">${row.approvers.join(', ') || 'nobody'}</td>
+    <td data-of="Outage:">${row.outage}</td>
+    <td data-of="Lost:">${lostText(row)}</td>
+    <td class="w">${badge(outcomeLabel(row.outcome))}</td>
+  </tr>`

@@ -1,0 +1,91 @@
+import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import type { Program } from '../../dsl/program/program.ts'
+
+/** Finds the runbook that is nearest to a sentence, such as "move etcd-1 to h4". Pure. */
+
+type Clusters = Readonly<Record<string, Pick<Inventory['clusters'][string], 'members' | 'spares'>>>
+
+/** People's words for those of the library. */
+const synonyms: Readonly<Record<string, string>> = {
+  move: 'migrate',
+  swap: 'replace',
+  update: 'upgrade',
+  bounce: 'restart',
+  snapshot: 'backup',
+  defrag: 'maintenance',
+  defragment: 'maintenance',
+  compact: 'maintenance',
+  grow: 'expand',
+  quorum: 'recover',
+}
+
+const wordsOf = (text: string): readonly string[] =>
+  text
+    .split(/[^\p{L}\d._-]+/u)
+    .map((word) => word.replace(/\.$/, ''))
+    .filter(Boolean)
+
+const stemsOf = (text: string): ReadonlySet<string> =>
+  new Set(
+    (
+      text
+        .toLowerCase()
+        .replace('back up', 'backup')
+        .match(/\p{L}{3,}/gu) ?? []
+    )
+      .filter((word) => !['etcd', 'the', 'and', 'cluster', 'please'].includes(word))
+      .map((word) =>
+        (Object.hasOwn(synonyms, word) ? (synonyms[word] ?? word) : word).replace(/(ing|ed|es|e|s|y)$/, ''),
+      ),
+  )
+
+/** Returns a command to copy, with `…` for the inputs that the sentence does not tell. Undefined if no name of a runbook fits. */
+export function nearestCommand(
+  said: string,
+  programs: readonly Program[],
+  clusters: Clusters,
+): { readonly title: string; readonly command: string } | undefined {
+  const [words, stems] = [wordsOf(said), stemsOf(said)]
+  const all = Object.entries(clusters)
+  const named = all.filter(([name]) => words.includes(name))
+  const owning = all.filter(([, { members }]) => words.some((word) => Object.hasOwn(members, word)))
+  const [cluster, { members = {}, spares = [] } = {}] =
+    [named, owning, all].find(({ length }) => length === 1)?.[0] ?? []
+  const hosts = new Set([...Object.values(members), ...spares])
+  const values = {
+    member: words.filter((word) => Object.hasOwn(members, word)),
+    host: words.filter((word) => hosts.has(word)),
+    version: words.filter((word) => /^\d+\.\d+\.\d+$/.test(word)),
+  }
+  const valueOf = (name: string, { type }: InputSpec) =>
+    type === 'member'
+      ? values.member.at(0)
+      : type === 'host'
+        ? values.host.at(-1)
+        : name === 'version'
+          ? values.version.at(0)
+          : undefined
+  const shared = (text: string) => [...stemsOf(text)].filter((stem) => stems.has(stem)).length
+  const [best] = programs
+    .filter(({ name }) => shared(name) > 0)
+    .map((program) => {
+      const { name, title, inputs } = program
+      const given = Object.entries(inputs)
+        .filter(([, spec]) => spec.type !== 'cluster' && spec.required && spec.default === undefined)
+        .map(([input, spec]) => [input, valueOf(input, spec)] as const)
+      const filled = given.filter(([, value]) => value !== undefined).length
+      const score = 4 * shared(name) - stemsOf(name).size + shared(title) + 3 * filled - given.length
+      return { program, given, score: words.includes(name) ? Infinity : score }
+    })
+    .toSorted((a, b) => b.score - a.score)
+  if (best === undefined) return undefined
+  const { name, title, inputs } = best.program
+  const where = Object.hasOwn(inputs, 'cluster') ? [`on ${cluster ?? '…'}`] : []
+  return {
+    title,
+    command: ['run', name, ...where, ...best.given.map(([input, value = '…']) => `${input}=${value}`)].join(
+      ' ',
+    ),
+  }
+}

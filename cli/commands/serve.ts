@@ -1,0 +1,70 @@
+import { bareAddress, isLoopback, pageUrl } from '../../dsl/util/address.ts'
+import { type Command, UsageError } from '../command.ts'
+import { withConnection } from '../connection.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { joinedUp, lastingDirectory } from '../home.ts'
+import { recordFlag, withRecord } from '../record.ts'
+import { setting } from '../setting.ts'
+import { listenError, portOf, untilInterrupted } from './audit/serve.ts'
+import { trustFlags, trustOf } from './audit/verify.ts'
+
+export const serve: Command = {
+  name: 'serve',
+  usage: '[--port N] [--host ADDRESS]',
+  summary: 'serve the console: clusters, forms, decisions and the record in a browser',
+  details: `It needs the settings of a worker for Temporal, the inventory, the runbooks, the policy and the record, but no SSH key.
+Without a login it listens on this machine only, and whoever opens the printed link acts as you. With QUORATE_OIDC_ISSUER
+people log in, and the console signs for them. \`quorate docs console\` has the settings. \`quorate up\` has a console of its own.`,
+  flags: {
+    port: { type: 'string', value: 'N', help: 'the port (default 8235); 0 takes any free port' },
+    host: {
+      type: 'string',
+      value: 'ADDRESS',
+      help: 'listen on this address instead of 127.0.0.1; needs a login',
+    },
+    ...trustFlags,
+    ...recordFlag,
+  },
+  positionals: { min: 0, max: 0 },
+  async run(invocation) {
+    const { flags, terminal, environment } = invocation
+    const [port, host] = [portOf(flags, 8235), bareAddress(flags.text('host') ?? '127.0.0.1')]
+    const { consoleFiles, loginByOidc, loginByToken } = await import('../console.ts')
+    const oidc = await loginByOidc(environment)
+    if (oidc === undefined && !isLoopback(host))
+      throw new UsageError(
+        `Without a login, the console listens only on loopback, and not on ${host}. Set QUORATE_OIDC_ISSUER: see \`quorate docs console\`.`,
+      )
+    const entry = oidc ?? loginByToken(environment, lastingDirectory(environment))
+    const [files, verify] = [consoleFiles(environment), await trustOf(flags)]
+    // Errors in them are found now, and the first page is fast.
+    await Promise.all([files.inventory(), files.policy(), files.programs()])
+    const [{ createConsole }, { serveListener }] = await Promise.all([
+      import('../../console/console.ts'),
+      import('../../audit/site/serve.ts'),
+    ])
+    const base = setting(environment, 'QUORATE_TEMPORAL_UI')?.trim() ?? joinedUp(environment)?.uiUrl
+    return withRecord(invocation, (store) =>
+      withConnection({ environment }, async (connection) => {
+        const ui = base === undefined ? {} : { ui: { base: pageUrl(base), namespace: connection.namespace } }
+        const listener = createConsole({
+          connection,
+          store,
+          files,
+          verify,
+          login: entry.login,
+          log: terminal.err,
+          ...ui,
+        })
+        const site = await serveListener(listener, port, host).catch((error: unknown) => {
+          throw listenError(error, port)
+        })
+        const url = 'token' in entry ? `${site.url}?token=${entry.token}` : entry.url.href
+        terminal.out(flags.on('json') ? JSON.stringify({ url, listens: site.url }) : `The console: ${url}`)
+        await untilInterrupted()
+        await site.close()
+        return exitCodes.done
+      }),
+    )
+  },
+}

@@ -1,0 +1,25 @@
+import { type Line, spanText, type Tone } from '../../views/run/lines.ts'
+import { hanging, type Style, styled, wrapped } from './terminal.ts'
+import type { LineOptions } from './view-options.ts'
+
+export const toneStyles: Readonly<Record<Tone, Style>> = {
+  good: 'green',
+  bad: 'red',
+  warn: 'yellow',
+  active: 'cyan',
+  muted: 'dim',
+}
+
+/** Writes the lines of a view for a terminal. */
+export const writeLines = (lines: readonly Line[], { columns, colour }: LineOptions): readonly string[] =>
+  lines.flatMap(({ kind, spans, tone }) => {
+    const written = spans.map(spanText).join('')
+    const rows =
+      written.trim() === ''
+        ? ['']
+        : kind === 'item'
+          ? hanging(written, columns, '  ', 4)
+          : wrapped(written, columns)
+    const style = kind === 'title' ? 'bold' : tone && toneStyles[tone]
+    return style ? rows.map((row) => styled(row, style, colour)) : rows
+  })

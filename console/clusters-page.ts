@@ -1,0 +1,150 @@
+import { type Content, html } from '../audit/report/markup.ts'
+import { moment } from '../audit/report/times.ts'
+import { field, page } from '../audit/site/frame.ts'
+import type { Page, SiteResponse } from '../audit/site/response.ts'
+import type { RunSummary } from '../client/run.ts'
+import { startRun } from '../client/start-run.ts'
+import type { Cluster } from '../dsl/inventory/inventory.ts'
+import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { inspection } from '../dsl/policy/permit.ts'
+import type { Program } from '../dsl/program/program.ts'
+import type { Cure, DiagnosedFinding } from '../views/diagnosis.ts'
+import { consolePage } from '../views/pages/run-page.ts'
+import { fieldName } from './fields.ts'
+import { withClusterField } from './form-page.ts'
+import { redirect } from './login.ts'
+import { flag, hidden, live, membersHtml, reloading } from './markup.ts'
+import { type ClusterCheck, readObservation } from './observation.ts'
+import { rangePicture } from './range-picture.ts'
+import type { Visit } from './visit.ts'
+import { listOpenRuns, runLinks } from './waiting-page.ts'
+
+const [clustersInPage, mostFindings] = [12, 5]
+const staleMs = 60_000
+
+const inspecting = (cluster: string) => ({ runbook: inspection, clusters: [cluster] })
+
+/** The clusters that a person may see, as their last inspections found them. */
+export async function clustersPage(visit: Visit): Promise<Page> {
+  const { inventory, fields, may } = visit
+  const all = Object.values(inventory.clusters).filter(({ name }) => may('look', inspecting(name)))
+  const matching = all.filter(({ name }) => name.includes(fields.text('name') ?? ''))
+  const from = Math.max(0, Math.trunc(Number(fields.text('from'))) || 0)
+  const [open, programs] = await Promise.all([listOpenRuns(visit), visit.files.programs()])
+  const cards = await Promise.all(
+    matching.slice(from, from + clustersInPage).map(async (cluster) => {
+      const runs = open.filter((run) => run.cluster === cluster.name && may('look', chatTargetOf(run)))
+      return cardOf({ visit, programs, cluster, runs }, await readObservation(visit.store, cluster.name))
+    }),
+  )
+  return page('Clusters', [
+    all.length > clustersInPage &&
+      html`<form class="filter" role="search">
+        ${field(fields, 'name', 'Name')}
+        <div><button>Filter</button></div>
+      </form>`,
+    cards.length > 0 ? cards : html`<p>There is no such cluster that you may see.</p>`,
+    matching.length > from + clustersInPage &&
+      html`<p><a href="${fields.with('/', { from: String(from + clustersInPage) })}">More clusters</a></p>`,
+    open.some(({ runbook }) => runbook === inspection) && reloading,
+  ])
+}
+
+interface Card {
+  readonly visit: Visit
+  readonly programs: ReadonlyMap<string, Program>
+  readonly cluster: Cluster
+  readonly runs: readonly RunSummary[]
+}
+
+function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
+  const {
+    cluster: { name, kind, members },
+    runs,
+  } = card
+  const isChecked = runs.some(({ runbook }) => runbook === inspection)
+  const isStale = !isChecked && Date.now() - (seen?.atMs ?? 0) > staleMs
+  const when =
+    seen &&
+    html`As
+      <a href="${consolePage('', 'live', seen.run)}">checked at ${moment(seen.atMs)} UTC</a
+      >${Date.now() - seen.atMs > 5 * staleMs && html`, <strong class="warn">which is more than five minutes ago</strong>`}.`
+  return html`<section class="card" aria-label="${name}">
+    <h2>${name}</h2>
+    ${live(`${name}/runs`, runLinks(runs.filter(({ runbook }) => runbook !== inspection)))}
+    ${live(`${name}/state`, seen ? stateOf(card, seen) : html`<p>Its state is unknown. The inventory has ${Object.keys(members).join(', ')}.</p>`)}
+    ${live(`${name}/time`, html`<p class="note">${when} ${isChecked && 'A check is running.'}</p>`)}
+    <form
+      class="actions"
+      method="post"
+      action="/clusters/${encodeURIComponent(name)}"
+      ${flag(isStale && kind === undefined, html`data-stale`)}
+    >
+      ${kind === undefined && html`<button>Check now</button>`}
+      <a href="${withClusterField('/runbooks', name)}">Runbooks</a>
+      <a href="/runs?cluster=${encodeURIComponent(name)}">Past runs</a>
+    </form>
+  </section>`
+}
+
+function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: ClusterCheck): Content {
+  const leader = members.find(({ isLeader, reachable }) => isLeader && reachable)
+  const [tone, standing] =
+    tolerance === undefined || tolerance < 0
+      ? ['bad', 'Too few members are healthy for a quorum.']
+      : [
+          diagnosis.healthy ? 'good' : 'warn',
+          `${tolerance === 0 ? 'No' : tolerance} more ${tolerance > 1 ? 'members' : 'member'} may fail.`,
+        ]
+  const { findings } = diagnosis
+  const offered = new Set<string>()
+  const isNew = (cure: Cure) => offered.size < offered.add(JSON.stringify(cure)).size
+  return [
+    html`<p class="lead state ${tone}">
+      ${diagnosis.healthy && 'Healthy. '}${leader ? `${leader.name} leads.` : 'No leader is known.'}
+      ${standing}
+    </p>`,
+    membersHtml(members, atMs),
+    findings.slice(0, mostFindings).map((finding) => findingOf(card, finding, finding.cures.filter(isNew))),
+    findings.length > mostFindings &&
+      html`<p>The check has ${findings.length - mostFindings} more findings.</p>`,
+    backups && rangePicture(backups, atMs),
+  ]
+}
+
+/** A remedy leads to its plan, so its button changes nothing. */
+function findingOf(
+  { visit, programs, cluster: { name } }: Card,
+  { message, severity }: DiagnosedFinding,
+  cures: readonly Cure[],
+): Content {
+  const button = ({ runbook, inputs }: Cure, at: number) =>
+    html`<form method="post" action="${consolePage('', 'runbooks', runbook)}">
+      ${hidden(Object.fromEntries(Object.entries({ ...inputs, cluster: name }).map(([input, value]) => [fieldName(input), value])))}
+      <button class="${at === 0 && severity === 'urgent' ? 'main' : ''}">
+        Plan: ${programs.get(runbook)?.title ?? runbook}
+      </button>
+    </form>`
+  const permitted = cures.filter(({ runbook }) => visit.may('plan', { runbook, clusters: [name] }))
+  return html`<div class="box ${severity === 'urgent' ? 'bad' : 'warn'}">
+    <p>${message}</p>
+    ${permitted.length > 0 && html`<div class="actions">${permitted.map(button)}</div>`}
+  </div>`
+}
+
+/** Starts an inspection. All who ask within ten seconds share one. */
+export async function checkCluster(
+  { connection, by, require }: Visit,
+  cluster: string,
+): Promise<SiteResponse> {
+  require('look', inspecting(cluster))
+  const inputs = { cluster, hash: false, backups: true }
+  await startRun(connection, {
+    runbook: inspection,
+    inputs,
+    cluster,
+    by,
+    key: `console ${Math.floor(Date.now() / 10_000)}`,
+  })
+  return redirect('/')
+}

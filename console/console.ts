@@ -1,0 +1,133 @@
+import type { IncomingMessage, RequestListener } from 'node:http'
+import { html } from '../audit/report/markup.ts'
+import { errorPage, type Frame, framed, page, recordLinks } from '../audit/site/frame.ts'
+import { parseRequest, type Query, queryOf, type SiteRequest } from '../audit/site/request.ts'
+import type { SiteFile, SiteResponse } from '../audit/site/response.ts'
+import { listenerOf, notFound, readRecordPage, refused } from '../audit/site/site.ts'
+import { NoSuchRun, Rejected, Unreachable } from '../client/errors.ts'
+import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { catalogueId, runPage } from '../views/pages/run-page.ts'
+import { checkCluster, clustersPage } from './clusters-page.ts'
+import { formPage, runbooksPage } from './form-page.ts'
+import { redirect, type Session, session } from './login.ts'
+import type { ConsoleParts } from './parts.ts'
+import { beginPlan, planPage, startPlanned } from './plan-page.ts'
+import { decideOnRun, livePage } from './run-page.ts'
+import { script } from './script.ts'
+import { beginVisit, Forbidden, type Visit } from './visit.ts'
+import { waitingPage } from './waiting-page.ts'
+
+type Handler = (visit: Visit, name: string) => Promise<SiteResponse>
+
+/** `*` stands for a name. All other pages are those of the record. */
+const routes: ReadonlyMap<string, Handler> = new Map([
+  ['GET ', clustersPage],
+  ['POST clusters/*', checkCluster],
+  ['GET runbooks', runbooksPage],
+  ['GET runbooks/*', formPage],
+  ['POST runbooks/*', beginPlan],
+  ['GET plans/*', planPage],
+  ['POST plans/*', startPlanned],
+  ['GET live/*', livePage],
+  ['POST live/*', decideOnRun],
+  ['GET waiting', waitingPage],
+])
+
+/** The web console. Only a POST from its own pages, by a person who is logged in, changes anything. */
+export const createConsole = (parts: ConsoleParts): RequestListener =>
+  listenerOf(parts.log, async (request): Promise<SiteFile> => {
+    const { method = '', url, headers } = request
+    if (url === '/healthz') return { type: 'text/plain', body: 'ok\n' }
+    const origin = parts.login.originOf(headers.host ?? '')
+    if (origin === undefined) return refused(421, 'The console is not served under this host name.')
+    if (!['GET', 'HEAD', 'POST'].includes(method)) return refused(405, 'The console takes only GET and POST.')
+    if (method === 'POST' && headers.origin !== origin)
+      return refused(403, 'This request does not come from a page of the console. Nothing was done.')
+    const person = parts.login.cookies.read(request, 'session', session)
+    const answer = await answerTo(parts, request, person).catch(refusalPage)
+    return 'title' in answer ? framed(answer, frameOf(parts, person)) : answer
+  })
+
+async function answerTo(
+  parts: ConsoleParts,
+  request: IncomingMessage,
+  person: Session | undefined,
+): Promise<SiteResponse> {
+  const { login } = parts
+  const [parsed, isPost] = [parseRequest(request), request.method === 'POST']
+  if (parsed === undefined) return notFound
+  const ofLogin = await login.answer(request, parsed)
+  if (ofLogin) return ofLogin
+  if (parsed.path[0] === 'logout')
+    return isPost
+      ? redirect('/logout', login.cookies.write('session', null, 0))
+      : person
+        ? redirect('/')
+        : page('Logged out', html`<p><a href="/">Log in again</a></p>`)
+  if (parsed.path[0] === 'favicon.ico') return { status: 204, type: 'image/x-icon', body: '' }
+  if (person !== undefined)
+    return route(
+      await beginVisit(parts, person, isPost ? await readForm(request) : parsed.query),
+      isPost,
+      parsed,
+    )
+  if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request.url ?? '/')
+  return errorPage(
+    401,
+    'Your login has expired',
+    'Nothing was done. Go back, and reload the page to log in again.',
+  )
+}
+
+function route(visit: Visit, isPost: boolean, request: SiteRequest): Promise<SiteResponse> | SiteResponse {
+  const [section = '', name, ...more] = request.path
+  const handler =
+    more.length > 0
+      ? undefined
+      : routes.get(`${isPost ? 'POST' : 'GET'} ${section}${name === undefined ? '' : '/*'}`)
+  if (handler) return handler(visit, name ?? '')
+  if (isPost) return notFound
+  return readRecordPage(visit.store, visit, request, ({ runbook, cluster }) =>
+    visit.may('look', chatTargetOf({ runbook, cluster: cluster || undefined })),
+  )
+}
+
+const mostFormBytes = 2 ** 16
+
+async function readForm(request: IncomingMessage): Promise<Query> {
+  let body = ''
+  for await (const chunk of request.setEncoding('utf8'))
+    if ((body += String(chunk)).length > mostFormBytes)
+      throw new Rejected('A form may have at most 64 KiB. Nothing was done.')
+  return queryOf(new URLSearchParams(body), mostFormBytes)
+}
+
+function refusalPage(error: unknown): SiteResponse {
+  if (error instanceof Forbidden) return errorPage(403, 'Not permitted', error.message)
+  if (error instanceof NoSuchRun)
+    return errorPage(
+      404,
+      'No such run',
+      'Temporal does not have this run. The list of runs also has those that it has forgotten.',
+    )
+  if (error instanceof Rejected) return errorPage(409, 'Refused', error.message)
+  if (error instanceof Unreachable) return errorPage(503, 'No answer', error.message)
+  if (error instanceof Error && error.name === 'InputError')
+    return errorPage(503, 'A file has errors', error.message)
+  throw error
+}
+
+const frameOf = ({ ui, connection }: ConsoleParts, person: Session | undefined): Frame => ({
+  name: 'Quorate',
+  script,
+  links: person
+    ? [
+        ['Clusters', '/'],
+        ['Waiting for me', '/waiting'],
+        ['Runbooks', '/runbooks'],
+        ...recordLinks.slice(0, 2),
+        ...(ui ? [['Temporal', runPage(ui, catalogueId(connection.taskQueue))] as const] : []),
+      ]
+    : [],
+  aside: person && html`<form method="post" action="/logout"><button>Log out ${person.name}</button></form>`,
+})

@@ -1,0 +1,123 @@
+import { type Content, html, type Markup } from '../audit/report/markup.ts'
+import type { Query } from '../audit/site/request.ts'
+import type { Inventory } from '../dsl/inventory/inventory.ts'
+import type { InputSpec } from '../dsl/program/input-spec.ts'
+import type { Json } from '../dsl/program/program.ts'
+import { valueText } from '../dsl/program/value-text.ts'
+import { own } from '../dsl/util/json.ts'
+import { labelOf } from '../views/run/outputs.ts'
+import { flag } from './markup.ts'
+
+/** The fields of a form for inputs, and the inputs in a form that was sent. */
+
+export const fieldName = (input: string): string => `input.${input}`
+
+export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
+  required && preset === undefined
+
+const presetOf = ({ default: preset, type }: InputSpec): string =>
+  preset === undefined || preset === null
+    ? ''
+    : Array.isArray(preset)
+      ? preset.join(',')
+      : valueText(preset, type)
+
+/** Returns values and what people read for them. The hosts of the cluster come first. */
+function optionsOf(
+  { type, pick = type === 'hosts' ? 'host' : undefined, values }: InputSpec,
+  { clusters, hosts }: Inventory,
+  cluster: string,
+) {
+  const { members = {}, spares = [] } = own(clusters, cluster) ?? {}
+  const placed = Object.entries(members)
+  const plain = (names: readonly string[]) => names.map((name) => [name, name] as const)
+  if (type === 'member' || pick === 'member')
+    return placed.map(([name, host]) => [name, `${name} (on ${host})`] as const)
+  if (type === 'cluster') return plain(Object.keys(clusters))
+  if (type === 'boolean')
+    return [
+      ['true', 'yes'],
+      ['false', 'no'],
+    ] as const
+  if (type !== 'host' && pick !== 'host') return values && plain(values)
+  const near = new Map([
+    ...spares.map((host) => [host, `${host} (spare)`] as const),
+    ...placed.map(([name, host]) => [host, `${host} (has ${name})`] as const),
+  ])
+  const far = type === 'host' || near.size === 0 ? Object.keys(hosts).filter((host) => !near.has(host)) : []
+  return [...near, ...plain(far)].slice(0, mostOptions)
+}
+
+const mostOptions = 1000
+
+/** `given` is what the person has entered before. */
+export function fieldOf(
+  input: string,
+  spec: InputSpec,
+  inventory: Inventory,
+  cluster: string,
+  given: Query,
+): Markup {
+  const [name, { type, pick, description }] = [fieldName(input), spec]
+  const value = given.all(name).length > 0 ? given.all(name).filter(Boolean).join(',') : presetOf(spec)
+  const options = optionsOf(spec, inventory, cluster)
+  const label = `${labelOf(input)}${pick === 'time' ? ' (UTC)' : ''}${isRequired(spec) ? ' (required)' : ''}`
+  const about = html`<p class="note" id="${name}.about">${description}</p>`
+  const common = html`id="${name}" name="${name}" aria-describedby="${name}.about"
+  ${flag(isRequired(spec), html`required`)}`
+  // Boxes have no order, which a required list may need.
+  if (
+    options &&
+    (type === 'hosts' || (type === 'list' && !isRequired(spec))) &&
+    (type === 'list' ||
+      value.split(',').every((one) => one === '' || options.some(([known]) => known === one)))
+  )
+    return html`<fieldset class="field" aria-describedby="${name}.about">
+      <legend>${label}</legend>
+      <input type="hidden" name="${name}" value="" />
+      ${options.map(([one, text]) => html`<label class="option"><input type="checkbox" name="${name}" value="${one}" ${flag(value.split(',').includes(one), html`checked`)} />${text}</label>`)}
+      ${about}
+    </fieldset>`
+  const select = (all: NonNullable<typeof options>, chosen: string, attributes: Content) =>
+    html`<select ${attributes}>
+      ${(presetOf(spec) === '' || type === 'list') && html`<option value="">${isRequired(spec) ? 'choose' : 'none'}</option>`}
+      ${all.map(([one, text]) => html`<option value="${one}" ${flag(one === chosen, html`selected`)}>${text}</option>`)}
+    </select>`
+  const rows =
+    type === 'list' && options
+      ? options
+          .slice(0, 9)
+          .map((_, at) =>
+            select(
+              options,
+              value.split(',')[at] ?? '',
+              at === 0 ? common : html`name="${name}" aria-label="${label}, number ${at + 1}"`,
+            ),
+          )
+      : undefined
+  const control =
+    rows ??
+    (options && type !== 'hosts'
+      ? select(options, value, common)
+      : pick === 'time'
+        ? html`<input ${common} type="datetime-local" step="1" value="${value.replace(/(\.\d+)?Z$/, '')}" />`
+        : html`<input
+            ${common}
+            value="${value}"
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck="false"
+            ${flag(type === 'integer', html`inputmode="numeric"`)}
+          />`)
+  return html`<div class="field"><label for="${name}">${label}</label>${control}${about}</div>`
+}
+
+/** Returns a value as it would be typed. Undefined if the form has the default. The worker checks it. */
+export function valueIn(fields: Query, input: string, spec: InputSpec): Json | undefined {
+  const all = fields.all(fieldName(input))
+  const text = all.filter(Boolean).join(',')
+  if (all.length === 0 || text === presetOf(spec)) return undefined
+  if (text === '')
+    return spec.type === 'list' || spec.type === 'string' ? (spec.type === 'list' ? [] : '') : undefined
+  return spec.pick === 'time' && /T[\d:.]+$/.test(text) ? `${text}Z` : text
+}

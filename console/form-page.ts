@@ -1,0 +1,95 @@
+import { html } from '../audit/report/markup.ts'
+import { errorPage, page } from '../audit/site/frame.ts'
+import type { Page } from '../audit/site/response.ts'
+import type { Program } from '../dsl/program/program.ts'
+import { bySituation } from '../dsl/program/situations.ts'
+import { consolePage } from '../views/pages/run-page.ts'
+import { withCluster } from '../views/run/run.ts'
+import { fieldName, fieldOf, isRequired } from './fields.ts'
+import { hidden } from './markup.ts'
+import type { Visit } from './visit.ts'
+
+const clusterField = fieldName('cluster')
+
+export const withClusterField = (path: string, cluster: string | undefined): string =>
+  cluster === undefined ? path : `${path}?${clusterField}=${encodeURIComponent(cluster)}`
+
+/** The runbooks that a person may plan, by situation. */
+export async function runbooksPage({ files, fields, may }: Visit): Promise<Page> {
+  const cluster = fields.text(clusterField)
+  const all = [...(await files.programs()).values()]
+  const permitted = all.filter(({ name }) =>
+    may('plan', { runbook: name, clusters: cluster === undefined ? undefined : [cluster] }),
+  )
+  const entry = ({ name, title }: Program) =>
+    html`<li>
+      <a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
+      <span class="aside mono">${name}</span>
+    </li>`
+  return page(withCluster('Runbooks', cluster), [
+    permitted.length === 0 && html`<p>The policy lets you plan no runbook here.</p>`,
+    bySituation(permitted).map(
+      ([situation, some]) =>
+        html`<h2>${situation}</h2>
+          <ul>
+            ${some.map(entry)}
+          </ul>`,
+    ),
+  ])
+}
+
+export const noSuchRunbook = (name: string): Page =>
+  errorPage(
+    404,
+    'No such runbook',
+    `There is no runbook “${name}” without errors. \`quorate runbooks\` lists all.`,
+  )
+
+/** The form of a runbook. The cluster comes first, because members and hosts depend on it. */
+export async function formPage(
+  { files, fields, inventory, may, require }: Visit,
+  name: string,
+): Promise<Page> {
+  const program = (await files.programs()).get(name)
+  if (program === undefined) return noSuchRunbook(name)
+  require('plan', { runbook: name })
+  const path = consolePage('', 'runbooks', name)
+  const hasCluster = program.inputs['cluster']?.type === 'cluster'
+  const clusters = Object.keys(inventory.clusters).filter((one) =>
+    may('plan', { runbook: name, clusters: [one] }),
+  )
+  const cluster = hasCluster
+    ? (clusters.length === 1 ? clusters : clusters.filter((one) => one === fields.text(clusterField)))[0]
+    : undefined
+  const about = html`<p>${program.description}</p>`
+  if (hasCluster && cluster === undefined)
+    return page(program.title, [
+      about,
+      html`<h2>Choose the cluster</h2>
+        <ul>
+          ${clusters.map((one) => html`<li><a href="${fields.with(path, { [clusterField]: one })}">${one}</a></li>`)}
+        </ul>`,
+    ])
+  const inputs = Object.entries(program.inputs).filter(([input]) => !hasCluster || input !== 'cluster')
+  const isFirst = ([input, spec]: (typeof inputs)[number]) =>
+    isRequired(spec) || spec.pick === 'time' || fields.text(fieldName(input)) !== undefined
+  const fieldsOf = (some: typeof inputs) =>
+    some.map(([input, spec]) => fieldOf(input, spec, inventory, cluster ?? '', fields))
+  const others = inputs.filter((one) => !isFirst(one))
+  return page(withCluster(program.title, cluster), [
+    about,
+    html`<form method="post" action="${path}">
+      ${hidden({ [clusterField]: cluster })} ${fieldsOf(inputs.filter(isFirst))}
+      ${
+        others.length > 0 &&
+        html`<details>
+          <summary>More inputs</summary>
+          ${fieldsOf(others)}
+        </details>`
+      }
+      <div class="actions">
+        <button class="main">Plan</button> <span class="note">A plan changes nothing.</span>
+      </div>
+    </form>`,
+  ])
+}

@@ -1,0 +1,110 @@
+import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { z } from 'zod'
+import type { SiteRequest } from '../audit/site/request.ts'
+import type { SiteFile, SiteResponse } from '../audit/site/response.ts'
+import { errorPage } from '../audit/site/frame.ts'
+import type { SigningKey } from '../client/signing.ts'
+import type { Policy } from '../dsl/policy/policy.ts'
+import { isLoopback } from '../dsl/util/address.ts'
+
+/** A person who has logged in. */
+export const session = z.object({ name: z.string(), groups: z.array(z.string()) })
+export type Session = z.output<typeof session>
+
+/** A way to log in. */
+export interface ConsoleLogin {
+  readonly cookies: Cookies
+  /** The origin that a request is for. Undefined for a host name that is not the console's, as after DNS rebinding. */
+  originOf(host: string): string | undefined
+  /** Answers the requests that belong to a login. Undefined for all others. */
+  answer(request: IncomingMessage, parsed: SiteRequest): Promise<SiteResponse | undefined>
+  /** Answers a request for a page from somebody who is not logged in. */
+  challenge(path: string): Promise<SiteResponse>
+  /** The key that signs for a person, and the roles that it vouches for. Missing roles go by the person's name. */
+  credentials(
+    person: Session,
+    policy: Policy | undefined,
+  ): { readonly key?: SigningKey | undefined; readonly roles?: readonly string[] }
+}
+
+export const redirect = (location: string, ...cookies: readonly string[]): SiteFile => ({
+  status: 303,
+  type: 'text/plain',
+  body: '',
+  headers: { location, 'set-cookie': [...cookies] },
+})
+
+/** Returns a path of this site. A browser takes `//host` and `/\host` for another site. */
+export const ownPath = (path: string): string => (/^\/(?![/\\])[!-~]*$/.test(path) ? path : '/')
+
+const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+const isSame = (one: string, other: string): boolean => timingSafeEqual(digest(one), digest(other))
+
+/** Signed cookies. Their end is signed too, so it does not depend on the browser. */
+export class Cookies {
+  readonly #secret: string
+  readonly #prefix: string
+  readonly #flags: string
+
+  /** Browsers share cookies between ports, so each console of a machine has other names. */
+  constructor(secret: string, isSecure: boolean) {
+    this.#secret = secret
+    this.#prefix = `${isSecure ? '__Host-' : ''}quorate-${this.#sign('name', '').slice(0, 8)}-`
+    this.#flags = `; Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`
+  }
+
+  /** Returns the value of a header `set-cookie`. */
+  write(name: string, content: unknown, forMs: number): string {
+    const text = Buffer.from(JSON.stringify({ content, untilMs: Date.now() + forMs })).toString('base64url')
+    return `${this.#prefix}${name}=${text}.${this.#sign(name, text)}; Max-Age=${Math.ceil(forMs / 1000)}${this.#flags}`
+  }
+
+  read<Content>({ headers }: IncomingMessage, name: string, schema: z.ZodType<Content>): Content | undefined {
+    const start = `${this.#prefix}${name}=`
+    const cookie = headers.cookie?.split(/;\s*/).find((one) => one.startsWith(start))
+    const [text = '', signature = ''] = cookie?.slice(start.length).split('.') ?? []
+    if (!isSame(signature, this.#sign(name, text))) return undefined
+    const stored = z.object({ content: schema, untilMs: z.number() })
+    const { data } = stored.safeParse(JSON.parse(Buffer.from(text, 'base64url').toString()))
+    return data && data.untilMs > Date.now() ? data.content : undefined
+  }
+
+  #sign(name: string, text: string): string {
+    return createHmac('sha256', this.#secret).update(`${name} ${text}`).digest('base64url')
+  }
+}
+
+export interface TokenLogin {
+  readonly token: string
+  /** The user of this machine, with their own key if they have one. */
+  readonly name: string
+  readonly key: SigningKey | undefined
+  readonly sessionMs: number
+}
+
+/** Whoever has the token is the user who started the console. It is for loopback only. */
+export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): ConsoleLogin {
+  const cookies = new Cookies(token, false)
+  const refusal = errorPage(
+    401,
+    'Not logged in',
+    'Open the link with the token, which `quorate serve` or `quorate up` has printed. Then come back to this page.',
+  )
+  return {
+    cookies,
+    originOf: (host) =>
+      URL.canParse(`http://${host}`) && isLoopback(new URL(`http://${host}`).hostname)
+        ? `http://${host}`
+        : undefined,
+    async answer({ method, url = '/' }, { query }) {
+      const given = query.text('token')
+      if (given === undefined || method !== 'GET') return undefined
+      if (!isSame(given, token)) return refusal
+      const path = query.with(url.split('?')[0] ?? '/', { token: undefined })
+      return redirect(ownPath(path), cookies.write('session', { name, groups: [] }, sessionMs))
+    },
+    challenge: async () => refusal,
+    credentials: () => ({ key }),
+  }
+}

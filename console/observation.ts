@@ -1,0 +1,50 @@
+import { z } from 'zod'
+import type { Store } from '../audit/record/store.ts'
+import { type MemberStatus, membersIn } from '../dsl/inventory/member-status.ts'
+import { inspection } from '../dsl/policy/permit.ts'
+import { recordOf } from '../dsl/util/json.ts'
+import { type Diagnosis, diagnosisOf } from '../views/diagnosis.ts'
+import { type TimelineView, timelineView } from '../views/timelines.ts'
+
+/** What the latest inspections of a cluster have found. The console itself reaches no host. */
+export interface ClusterCheck {
+  /** The run and the time of the diagnosis. */
+  readonly run: string
+  readonly atMs: number
+  readonly diagnosis: Diagnosis
+  readonly members: readonly MemberStatus[]
+  /** The number of members that may still fail. Below 0, too few are known to serve. */
+  readonly tolerance: number | undefined
+  readonly backups?: RestorableTimes | undefined
+}
+
+const backups = z.object({ timelines: z.array(timelineView), unknown: z.array(z.string()) })
+
+export interface RestorableTimes {
+  readonly timelines: readonly TimelineView[]
+  readonly unknown: readonly string[]
+}
+
+/** Reads the last inspections from the record. Undefined if none of them has a diagnosis. */
+export async function readObservation(store: Store, cluster: string): Promise<ClusterCheck | undefined> {
+  let [found, kept]: [ClusterCheck?, (RestorableTimes | undefined)?] = []
+  for (const { run, workflow } of (await store.runs({ cluster, runbook: inspection, limit: 5 })).runs) {
+    for await (const { event } of store.events(run)) {
+      if (event.name !== 'action.done') continue
+      const { output } = event.data
+      if (event.action === 'backup.timelines') kept ??= backups.safeParse(output).data
+      if (event.action !== 'etcd.survey') continue
+      const etcd = recordOf(recordOf(output)['etcd'])
+      const tolerance = z.number().safeParse(etcd['margin']).data
+      found ??= {
+        run: workflow,
+        atMs: Date.parse(event.at),
+        diagnosis: diagnosisOf(output, false),
+        members: membersIn(etcd) ?? [],
+        tolerance,
+      }
+    }
+    if (found && kept) break
+  }
+  return found && { ...found, backups: kept }
+}

@@ -1,0 +1,142 @@
+import { type Content, html } from '../audit/report/markup.ts'
+import { page } from '../audit/site/frame.ts'
+import type { Page, SiteResponse } from '../audit/site/response.ts'
+import { NoSuchRun, Rejected } from '../client/errors.ts'
+import { planText, readPlan } from '../client/plan-file.ts'
+import { planMade, startPlan } from '../client/plan-run.ts'
+import { summarizeRun } from '../client/run.ts'
+import { startRun } from '../client/start-run.ts'
+import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import type { Json } from '../dsl/program/program.ts'
+import { shownSteps } from '../dsl/program/shown-steps.ts'
+import { isoTime } from '../dsl/util/text.ts'
+import { consolePage } from '../views/pages/run-page.ts'
+import { changeLines, inputTexts, planSections, verdictLines } from '../views/run/plan.ts'
+import { withCluster } from '../views/run/run.ts'
+import type { Plan } from '../workflows/contract/plan.ts'
+import { fieldName, valueIn } from './fields.ts'
+import { noSuchRunbook } from './form-page.ts'
+import { redirect } from './login.ts'
+import { linesHtml, live, reloading } from './markup.ts'
+import type { Visit } from './visit.ts'
+
+/** Begins the plan for a form. */
+export async function beginPlan(
+  { files, fields, connection, by, require }: Visit,
+  runbook: string,
+): Promise<SiteResponse> {
+  const program = (await files.programs()).get(runbook)
+  if (program === undefined) return noSuchRunbook(runbook)
+  const inputs: Record<string, Json> = {}
+  for (const [name, spec] of Object.entries(program.inputs)) {
+    const value = valueIn(fields, name, spec)
+    if (value !== undefined) inputs[name] = value
+  }
+  const cluster = fields.text(fieldName('cluster'))
+  require('plan', { runbook, clusters: cluster === undefined ? undefined : [cluster] })
+  const { workflowId } = await startPlan(connection, {
+    runbook,
+    inputs,
+    by,
+    ...(cluster !== undefined && { cluster }),
+  })
+  return redirect(consolePage('', 'plans', workflowId))
+}
+
+/** Returns undefined while the plan is being made. */
+async function findPlan({ connection, require }: Visit, id: string): Promise<Plan | undefined> {
+  const summary = await summarizeRun(connection, id)
+  if (summary?.runbook !== 'quoratePlan') throw new NoSuchRun(`There is no plan ${id}.`)
+  require('plan', {})
+  const plan = summary.open
+    ? undefined
+    : await planMade(connection, id).catch((error: Error) =>
+        Promise.reject(error.cause ? new Rejected(error.message) : error),
+      )
+  if (plan) require('plan', chatTargetOf(plan))
+  return plan
+}
+
+export async function planPage(visit: Visit, id: string): Promise<Page> {
+  const plan = await findPlan(visit, id)
+  if (plan === undefined)
+    return page('Planning', [
+      live(
+        'planning',
+        html`<p role="status">
+          A worker reads the cluster. A host that does not answer takes some seconds. Nothing is changed.
+        </p>`,
+      ),
+      reloading,
+    ])
+  const { title, runbook, cluster, given, verdict, lockedBy, madeMs, steps } = plan
+  const again = new URLSearchParams(
+    Object.entries(given).map(([name, value]): [string, string] => [
+      fieldName(name),
+      [value].flat().map(String).join(','),
+    ]),
+  )
+  const list = (items: readonly string[]): Content =>
+    html`<ul>
+      ${items.map((one) => html`<li><span class="exact">${one}</span></li>`)}
+    </ul>`
+  const start = html`<form method="post">
+    <div class="field">
+      <label for="reason">Reason (optional)</label
+      ><input id="reason" name="reason" maxlength="1000" autocomplete="off" />
+    </div>
+    <div class="actions">
+      <button class="main">${lockedBy ? 'Start when the lock is free' : 'Start'}</button>
+    </div>
+  </form>`
+  return page(`Plan: ${withCluster(title, cluster)}`, [
+    linesHtml(verdictLines(plan)),
+    html`<p class="note">
+      <code>${[runbook, ...inputTexts(plan)].join(' ')}</code>, planned at ${isoTime(madeMs)}.
+      <a href="${consolePage('', 'runbooks', runbook)}?${again.toString()}"
+        >Change the inputs, or plan again</a
+      >
+    </p>`,
+    verdict.kind === 'ready' &&
+      (visit.may('run', chatTargetOf(plan)) ? start : html`<p>The policy does not let you start it.</p>`),
+    html`<h2>Changes</h2>`,
+    list(changeLines(plan)),
+    planSections(plan, true).map(([name, items]) => [
+      html`<h2>${name.charAt(0).toUpperCase()}${name.slice(1)}</h2>`,
+      list(items),
+    ]),
+    html`<details>
+      <summary>All steps</summary>
+      ${list(
+        shownSteps(steps, undefined)
+          .slice(0, 500)
+          .map(({ depth, summary }) => `${'  '.repeat(depth)}${summary}`),
+      )}
+      ${plan.open.length > 0 && [html`<p>Not known yet:</p>`, list(plan.open)]}
+    </details>`,
+    visit.connection.ui &&
+      html`<p><a href="${visit.connection.ui.run(id)}">The commands of each step, in the Temporal UI</a></p>`,
+  ])
+}
+
+/** Starts a plan. A second click finds the same run. */
+export async function startPlanned(visit: Visit, id: string): Promise<SiteResponse> {
+  const { connection, fields, by } = visit
+  const plan = await findPlan(visit, id)
+  if (plan === undefined) throw new Rejected('The plan is not ready. Nothing was started.')
+  visit.require('run', chatTargetOf(plan))
+  const [{ runbook, given: inputs, hash, cluster, lockedBy }, reason] = [plan, fields.text('reason')]
+  const run = await startRun(connection, {
+    runbook,
+    inputs,
+    by,
+    hash,
+    watch: true,
+    wait: lockedBy !== undefined,
+    key: `console ${id}`,
+    plan: readPlan(planText(plan), 'The plan').pin,
+    ...(cluster !== undefined && { cluster }),
+    ...(reason !== undefined && { reason }),
+  })
+  return redirect(consolePage('', 'live', run))
+}

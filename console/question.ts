@@ -1,0 +1,88 @@
+import { type Content, html } from '../audit/report/markup.ts'
+import { queryOf } from '../audit/site/request.ts'
+import type { RunSnapshot } from '../client/run.ts'
+import { abilitiesFor, chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { mayDecide } from '../dsl/policy/deciders.ts'
+import { consolePage } from '../views/pages/run-page.ts'
+import { item } from '../views/run/lines.ts'
+import { type ChoiceView, questionView } from '../views/run/question.ts'
+import { fieldOf } from './fields.ts'
+import { hidden, linesHtml } from './markup.ts'
+import type { Visit } from './visit.ts'
+
+/** The answers to the question of a run that this person may give now. */
+export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
+  const waiting = run.open ? run.status?.view.waiting : undefined
+  if (waiting === undefined || (waiting.signedOnly && !isSigned)) return []
+  const { approval, deciders = {} } = waiting
+  const target = {
+    ...chatTargetOf(run),
+    ...(approval?.starts && { runbook: approval.starts.runbook, admitted: undefined }),
+  }
+  return questionView(waiting).choices.filter(
+    ({ kind }) =>
+      mayDecide(by, deciders[kind], roles) &&
+      abilitiesFor(run.runbook, kind, approval?.request).every((ability) => may(ability, target)) &&
+      (kind !== 'approve' || approval?.overrides === undefined || may('override', target)),
+  )
+}
+
+/** The question of a run. Its form names the question, so that a click never answers a later one. It has no clock. */
+export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Content {
+  const { status, id } = run
+  const waiting = run.open ? status?.view.waiting : undefined
+  if (waiting === undefined) return false
+  const { title, lead, how, evidence, terms, choices: all } = questionView(waiting)
+  const [choices, { approval, ask }] = [choicesFor(visit, run), waiting]
+  const key = `${id}-${ask}`
+  const has = (kind: string) => choices.some((one) => one.kind === kind)
+  // The Enter key in a field presses the first button, so that one does nothing.
+  const form = html`<form method="post" action="${consolePage('', 'live', id)}">
+    <button disabled hidden>Nothing</button>
+    ${hidden({ ask, hash: status?.run.hash })}
+    ${
+      has('confirm') &&
+      approval?.typed !== undefined &&
+      html`<div class="field">
+        <label
+          >Type <code>${approval.typed}</code
+          ><input name="typed" required autocomplete="off" autocapitalize="off"
+        /></label>
+      </div>`
+    }
+    ${has('answer') && approval?.answer && fieldOf('value', approval.answer, visit.inventory, run.cluster ?? '', queryOf(new URLSearchParams()))}
+    <div class="actions">
+      ${choices.map(({ kind, label, isDangerous }) =>
+        kind === all[0]?.kind && !isDangerous
+          ? html`<button class="main" name="decision" value="${kind}">${label}</button>`
+          : html`<button
+              class="${isDangerous ? 'danger' : ''}"
+              name="decision"
+              value="${kind}"
+              formnovalidate
+            >
+              ${label}
+            </button>`,
+      )}
+    </div>
+    <div class="field">
+      <label>Comment (optional)<input name="comment" maxlength="1000" autocomplete="off" /></label>
+    </div>
+  </form>`
+  const whyNone =
+    waiting.signedOnly && !visit.isSigned
+      ? 'This run takes only signed decisions. Start the console with QUORATE_KEY.'
+      : 'The policy does not let you answer this.'
+  return html`<section class="card ask" aria-label="Question of ${id}">
+    <h2>
+      ${heading === '' ? title : html`<a href="${consolePage('', 'live', id)}">${heading}: ${title}</a>`}
+    </h2>
+    ${linesHtml(lead)}
+    <p>${how}</p>
+    ${choices.length > 0 ? form : html`<p class="warn">${whyNone}</p>`}
+    <details id="details-${key}">
+      <summary>Details</summary>
+      ${linesHtml([...evidence, ...all.map(({ label, effect }) => item(`${label}: ${effect}`)), ...terms])}
+    </details>
+  </section>`
+}

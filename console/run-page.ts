@@ -1,0 +1,227 @@
+import { type Content, html } from '../audit/report/markup.ts'
+import { page, runPath } from '../audit/site/frame.ts'
+import type { Page, SiteResponse } from '../audit/site/response.ts'
+import { boundTo, cancelRun, decide } from '../client/decide.ts'
+import { Rejected } from '../client/errors.ts'
+import { describeRun, listRuns, type RunSnapshot } from '../client/run.ts'
+import { standingText } from '../dsl/inventory/member-status.ts'
+import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { decisionNames } from '../dsl/policy/decision-names.ts'
+import { identityText } from '../dsl/policy/person.ts'
+import { shownOfRun } from '../dsl/program/shown-steps.ts'
+import { elapsed } from '../dsl/util/duration.ts'
+import { availabilityLines } from '../views/availability.ts'
+import { consolePage } from '../views/pages/run-page.ts'
+import { recoveryHeadline } from '../views/recovery.ts'
+import { item, linesOf, textLines, title, toned } from '../views/run/lines.ts'
+import { resultLines } from '../views/run/outputs.ts'
+import {
+  phaseLooks,
+  shareOf,
+  situationLines,
+  stateWords,
+  stepLooks,
+  stepNotes,
+  withCluster,
+} from '../views/run/run.ts'
+import { valueIn } from './fields.ts'
+import { redirect } from './login.ts'
+import { linesHtml, live, membersHtml, reloading } from './markup.ts'
+import { questionHtml } from './question.ts'
+import type { Visit } from './visit.ts'
+
+/** The last states of runs. A worker is asked again only when the history of a run has grown. */
+const seen = new Map<string, RunSnapshot>()
+
+export async function readRun({ connection }: Visit, id: string): Promise<RunSnapshot> {
+  const run = await describeRun(connection, id, seen.get(id))
+  seen.delete(id)
+  if (seen.set(id, run).size > 300) seen.delete(seen.keys().next().value ?? '')
+  return run
+}
+
+export const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
+  withCluster(status?.title ?? runbook, cluster ?? lock)
+
+/** A run has its cluster only once a worker has loaded it. */
+const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.run.hash === ''
+
+export async function livePage(visit: Visit, id: string): Promise<Page> {
+  const run = await readRun(visit, id)
+  const {
+    open,
+    status,
+    ending,
+    recovery,
+    availability,
+    sight,
+    link,
+    phase = 'starting',
+    startedMs,
+    by = '',
+  } = run
+  const isUnloaded = (status?.run.hash ?? '') === '' && run.cluster === undefined
+  if (!(isUnloaded && by === visit.by)) visit.require('look', chatTargetOf(run))
+  if (isLoading(run))
+    return page(run.runbook, [live('loading', html`<p role="status">A worker loads the run.</p>`), reloading])
+  const nowMs = Date.now()
+  const { tone } = phaseLooks[phase]
+  const part = open ? live : (_name: string, content: Content) => content
+  const result = linesOf(
+    status && situationLines(status, open),
+    open &&
+      status === undefined &&
+      toned(
+        'warn',
+        run.busy
+          ? 'Its worker is too busy to report the steps.'
+          : 'No worker answers for this run. It continues when one does.',
+      ),
+    recovery && title(recoveryHeadline(recovery)),
+    ending && ending.phase !== 'done' && textLines(ending.message),
+    resultLines(ending?.phase === 'done' ? ending.result.outputs : {}, recovery),
+    !open && availability && availabilityLines(availability).map((line) => item(line)),
+  )
+  return page(titleOf(run), [
+    html`<div role="status">
+      ${part('state', html`<p class="lead state ${tone}">${stateWords(run)}</p>`)}
+    </div>`,
+    part('question', questionHtml(visit, run)),
+    part('result', [linesHtml(result), await startedBy(visit, run)]),
+    part(
+      'members',
+      open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
+    ),
+    part('steps', stepsHtml(run, nowMs)),
+    part('controls', controlsOf(visit, run)),
+    part(
+      'time',
+      html`<p class="note">
+        Started by ${identityText({ ...run, by })}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.
+        <code>${id}</code>
+      </p>`,
+    ),
+    html`<nav class="pages" aria-label="This run">
+      <a href="${runPath(status?.run.key ?? id)}">Report</a>
+      ${link && html`<a href="${link}">Open in the Temporal UI</a>`}
+    </nav>`,
+    open && status?.view.waiting === undefined && reloading,
+  ])
+}
+
+/** An incident only waits for the run that it has started, and that may ask people. */
+async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapshot): Promise<Content> {
+  const runs = open && thread === id ? await listRuns(connection, { open: true, limit: 200 }) : []
+  return runs.map(
+    (run) =>
+      run.thread === id &&
+      run.id !== id &&
+      html`<p class="lead">
+        <a href="${consolePage('', 'live', run.id)}">Follow the run ${run.runbook}</a>: ${stateWords(run)}
+      </p>`,
+  )
+}
+
+const mostSteps = 300
+
+function stepsHtml({ status, progress, open }: RunSnapshot, nowMs: number): Content {
+  const all = shownOfRun(status?.view.steps ?? [])
+  const here = all.findLastIndex((step) => step.status !== 'pending')
+  const working = open ? all.findLast((step) => step.status === 'running') : undefined
+  const list = (steps: typeof all) =>
+    html`<ol class="steps">
+      ${steps.map((step) => {
+        const { sign, tone } = stepLooks[step.status]
+        const notes = stepNotes(
+          step,
+          step === working
+            ? progress
+                .map(({ text }) => text)
+                .filter(Boolean)
+                .join(', ')
+            : '',
+          nowMs,
+        )
+        const row = [
+          ' '.repeat(3 * Math.min(step.depth, 4)),
+          html`<span class="${tone}" role="img" aria-label="${step.status}">${sign}</span>`,
+          ` ${step.summary} `,
+          html`<span class="aside">${notes.join(', ')}</span>`,
+        ]
+        return html`<li><span class="exact">${row}</span>${step === working && progress.map(barOf)}</li>`
+      })}
+    </ol>`
+  const current = all.filter((step) => ['running', 'asking', 'waiting', 'failed'].includes(step.status))
+  const from = Math.max(0, Math.min(here - mostSteps / 2, all.length - mostSteps))
+  return (
+    all.length > 0 && [
+      html`<h2>
+        Steps: ${all.filter((step) => step.status !== 'pending' && !current.includes(step)).length} of
+        ${all.length}
+      </h2>`,
+      list(current.slice(0, 30)),
+      html`<details id="steps">
+        <summary id="all-steps">All steps</summary>
+        ${list(all.slice(from, from + mostSteps))}
+      </details>`,
+    ]
+  )
+}
+
+function barOf(progress: RunSnapshot['progress'][number]): Content {
+  const share = shareOf(progress)
+  return (
+    share &&
+    html`<div>
+      <progress max="100" value="${share.percent}" aria-label="Progress"></progress> ${share.amounts}
+    </div>`
+  )
+}
+
+const controls = { pause: 'Pause before the next step', resume: 'Resume' } as const
+
+function controlsOf({ may }: Visit, run: RunSnapshot): Content {
+  const { open, status } = run
+  if (!open || status === undefined || status.view.waiting || !may('decide', chatTargetOf(run))) return false
+  const offered = (['pause', 'resume'] as const).filter((name) => status.decisions?.offers.includes(name))
+  return html`<form method="post" class="actions">
+    ${offered.map((name) => html`<button name="decision" value="${name}">${controls[name]}</button>`)}
+    ${status.paused && !status.cancelRequested && html`<button class="danger" name="decision" value="cancel">Cancel, without a rollback</button>`}
+    ${status.queuedBehind && html`<button class="danger" name="decision" value="cancel">Cancel</button>`}
+  </form>`
+}
+
+/** Sends a decision for the question that the person saw. */
+export async function decideOnRun(visit: Visit, id: string): Promise<SiteResponse> {
+  const { connection, fields, by } = visit
+  const run = await readRun(visit, id)
+  const { waiting } = run.status?.view ?? {}
+  const decision = [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
+  if (decision === undefined) throw new Rejected('The form names no decision. Nothing was done.')
+  visit.require(waiting?.approval?.request ? 'run' : 'decide', chatTargetOf(run))
+  const back = redirect(consolePage('', 'live', id))
+  if (decision === 'cancel') return cancelRun(connection, id, by).then(() => back)
+  const isAnswer = decision !== 'pause' && decision !== 'resume'
+  if (
+    isAnswer &&
+    (String(waiting?.ask) !== fields.text('ask') || run.status?.run.hash !== fields.text('hash'))
+  )
+    throw new Rejected(
+      'That question is no longer open. Nothing was done. Go back to see what the run does now.',
+    )
+  const [comment, typed] = [fields.text('comment'), fields.text('typed')]
+  const value =
+    decision === 'answer' && waiting?.approval?.answer
+      ? valueIn(fields, 'value', waiting.approval.answer)
+      : undefined
+  const argument = {
+    ...(isAnswer && boundTo(run.status)),
+    by,
+    door: 'console',
+    ...(comment !== undefined && { comment }),
+    ...(decision === 'confirm' && typed !== undefined && { typed }),
+    ...(value !== undefined && { value }),
+  }
+  await decide(connection, id, decision, argument, { sign: connection.keys?.().key })
+  return back
+}

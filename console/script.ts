@@ -1,0 +1,39 @@
+/**
+ * The only script of the console, which works without it. It reloads the parts of a page that have `data-live`, and replaces
+ * those that have changed. The buttons of a new part wait a second, so that a click meant for the old part decides nothing.
+ * It also sends the forms with `data-stale` once, which check a cluster.
+ */
+export const script = `
+const parts = (page) => new Map([...page.querySelectorAll('[data-live]')].map((part) => [part.dataset.live, part]))
+const known = new Map([...parts(document)].map(([name, part]) => [name, part.innerHTML]))
+const notice = document.querySelector('main').insertBefore(document.createElement('p'), document.querySelector('h1').nextSibling)
+notice.className = 'bad state'
+notice.setAttribute('role', 'alert')
+async function update() {
+  const answer = await fetch(location.href, { headers: { 'x-live': '1' }, signal: AbortSignal.timeout(30000) }).catch(() => undefined)
+  const page = new DOMParser().parseFromString((await answer?.text().catch(() => '')) ?? '', 'text/html')
+  const why = answer?.ok || answer?.status === 409 ? '' : 'This page is out of date. ' + (page.querySelector('h1')?.textContent ?? 'The console does not answer') + '.'
+  if (notice.textContent !== why) notice.textContent = why
+  const fresh = parts(page)
+  if (!why && [...fresh.keys()].join() !== [...known.keys()].join()) return location.reload()
+  for (const [name, part] of why ? [] : parts(document)) {
+    const content = fresh.get(name).innerHTML
+    if (content === known.get(name)) continue
+    known.set(name, content)
+    const focused = part.contains(document.activeElement) && document.activeElement.id
+    const open = [...part.querySelectorAll('details[open]')].map(({ id }) => id)
+    part.replaceChildren(...fresh.get(name).childNodes)
+    for (const id of open) document.getElementById(id)?.setAttribute('open', '')
+    if (focused) document.getElementById(focused)?.focus()
+    for (const button of part.querySelectorAll('button[name=decision]')) {
+      button.disabled = true
+      setTimeout(() => (button.disabled = false), 1000)
+    }
+  }
+  setTimeout(poll, 1500)
+}
+const poll = () => (document.hidden ? document.addEventListener('visibilitychange', poll, { once: true }) : update())
+if (known.size > 0) setTimeout(poll, 1000)
+for (const form of [...document.querySelectorAll('form[data-stale]')].slice(0, 12))
+  fetch(form.action, { method: 'POST', redirect: 'manual' }).catch(() => undefined)
+`

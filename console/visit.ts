@@ -1,0 +1,59 @@
+import type { Query } from '../audit/site/request.ts'
+import { type TemporalConnection, withIdentity } from '../client/connection.ts'
+import { Rejected } from '../client/errors.ts'
+import type { Inventory } from '../dsl/inventory/inventory.ts'
+import { type ChatTarget, whyNotInChat } from '../dsl/policy/chat-policy.ts'
+import { canonicalName } from '../dsl/policy/person.ts'
+import { governs } from '../dsl/policy/policy.ts'
+import type { Ability } from '../dsl/policy/rules.ts'
+import { policyFor } from '../dsl/policy/vouched.ts'
+import type { Session } from './login.ts'
+import type { ConsoleParts } from './parts.ts'
+
+/** One request of a person. The console hides what they may not do; the workers refuse it. */
+export interface Visit extends ConsoleParts {
+  readonly by: string
+  /** Set if the console vouches for them. */
+  readonly roles: readonly string[] | undefined
+  readonly isSigned: boolean
+  readonly inventory: Inventory
+  /** The fields of a POST, or else the query. */
+  readonly fields: Query
+  readonly may: (ability: Ability, target: ChatTarget) => boolean
+  /** Throws `Forbidden`. */
+  readonly require: (ability: Ability, target: ChatTarget) => void
+}
+
+export class Forbidden extends Rejected {}
+
+export async function beginVisit(parts: ConsoleParts, person: Session, fields: Query): Promise<Visit> {
+  const [policy, inventory] = await Promise.all([parts.files.policy(), parts.files.inventory()])
+  const { key, roles } = parts.login.credentials(person, policy)
+  if (roles && (!governs(policy) || roles.length === 0))
+    throw new Forbidden(
+      `${person.name} is in no group that the policy gives a role. A group that is new counts from the next login.`,
+    )
+  const by = canonicalName(person.name, policy?.aliases)
+  const own = governs(policy) ? policyFor(policy, { by, signer: key?.signer, roles }) : undefined
+  if (roles && own === policy) throw new Forbidden('The policy no longer lets this console vouch for roles.')
+  const whyNot = (ability: Ability, target: ChatTarget) =>
+    own && whyNotInChat(own, by, ability, target, inventory)
+  const connection: TemporalConnection = {
+    ...withIdentity(parts.connection, `console:${by}`),
+    keys: () => ({ ...parts.connection.keys?.(), key }),
+  }
+  return {
+    ...parts,
+    connection,
+    by,
+    roles,
+    isSigned: key !== undefined,
+    inventory,
+    fields,
+    may: (ability, target) => whyNot(ability, target) === undefined,
+    require(ability, target) {
+      const why = whyNot(ability, target)
+      if (why !== undefined) throw new Forbidden(why)
+    },
+  }
+}

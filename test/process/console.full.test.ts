@@ -1,0 +1,282 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { request } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { stringify } from 'yaml'
+import { openSigningKey } from '../../client/signing.ts'
+import { Cookies } from '../../console/login.ts'
+import { allocatePorts, type PortLease } from '../../lab/ports.ts'
+import { accessibilityProblems, browserPath, launchBrowser, shot } from '../support/browser.ts'
+import { quorateProcess } from '../support/cli-process.ts'
+import { otherClient } from '../support/keys.ts'
+import { setBackup } from '../support/object-store.ts'
+import { eventually } from '../support/until.ts'
+import { type ServerProcess, serverProcess, startWorld, type World } from '../support/world.ts'
+
+jest.setTimeout(240_000)
+
+const asks = `runbook: 1
+name: asks
+title: Ask for values
+inputs:
+  cluster: { type: cluster }
+  member: { type: member }
+  time: { type: string, pick: time }
+  off: { type: list, pick: host, default: [] }
+cluster: \${{ inputs.cluster }}
+steps:
+  - id: path
+    ask: { message: Which files? }
+  - manual: { message: 'Delete **\${{ steps.path.answer }}** by hand.', confirm: gone }
+outputs:
+  given: \${{ [inputs.member, inputs.time] + inputs.off }}
+`
+
+/** The console in Chromium, with a real OpenID provider, a policy that takes only signed decisions, and a real cluster. */
+;(browserPath === undefined ? describe.skip : describe)('the console', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-console-'))
+  const keyFile = join(directory, 'console.pem')
+  const servers: ServerProcess[] = []
+  let world: World
+  let browser: Browser
+  let lease: PortLease
+  let url: string
+  let settings: Record<string, string>
+  const phone = { viewport: { width: 390, height: 844 } }
+
+  async function start(
+    what: string,
+    command: readonly string[],
+    environment: Record<string, string>,
+    ready: RegExp,
+  ) {
+    const server = serverProcess({
+      what,
+      command,
+      environment,
+      ready,
+      logFile: join(directory, `${what}.log`),
+    })
+    servers.push(server)
+    await server.start()
+  }
+  const serve = (what: string, port: number | undefined, environment: Record<string, string>) =>
+    start(
+      what,
+      [resolve(__dirname, '../../cli/bootstrap.mjs'), 'serve', '--port', String(port)],
+      environment,
+      /The console: /,
+    )
+
+  async function logIn(name: string, path = '/', options: BrowserContextOptions = {}): Promise<Page> {
+    const context = await browser.newContext({ viewport: { width: 1200, height: 800 }, ...options })
+    // The provider's own pages would load a font.
+    await context.route(
+      (to) => to.hostname !== '127.0.0.1',
+      (route) => route.abort(),
+    )
+    const page = await context.newPage()
+    page.setDefaultTimeout(90_000)
+    await page.goto(`${url}${path}`)
+    await page.fill('[name=login]', name)
+    await page.fill('[name=password]', 'any')
+    await page.getByRole('button', { name: 'Sign-in' }).click()
+    await page.getByRole('button', { name: 'Continue' }).click()
+    await page.waitForURL(`${url}/**`)
+    return page
+  }
+  const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true })
+  const textOf = (page: Page) => page.locator('main').innerText()
+
+  async function expectUsable(page: Page, name: string): Promise<void> {
+    await shot(page, `console-${name}.png`)
+    expect(await accessibilityProblems(page)).toEqual([])
+    expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true)
+  }
+
+  /** Sends what no page of the console would. Returns the status. */
+  const post = (path: string, headers: Record<string, string>, body: string) =>
+    new Promise<number | undefined>((done, fail) => {
+      request(`${url}${path}`, { method: 'POST', headers }, (answer) => done(answer.resume().statusCode))
+        .on('error', fail)
+        .end(body)
+    })
+  const cookieOf = async (page: Page) =>
+    (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ')
+
+  beforeAll(async () => {
+    lease = await allocatePorts(3)
+    const [port, providerPort] = lease.ports
+    url = `http://127.0.0.1:${port}`
+    const policy = {
+      roles: { operator: [], auditor: [], lead: ['eve'] },
+      groups: { operator: ['sre'], auditor: ['auditors'], lead: ['leads'] },
+      signers: {
+        console: { key: openSigningKey(keyFile, 'console').publicKey, roles: ['operator', 'auditor'] },
+      },
+      decisions: { approve: 'operator' },
+      allow: [
+        { name: 'operators', roles: ['operator', 'lead'], may: ['look', 'plan', 'run', 'decide'] },
+        { name: 'auditors', roles: 'auditor', may: 'look' },
+        { name: 'backups', standing: 'continuous-backup', may: 'run' },
+      ],
+    }
+    writeFileSync(join(directory, 'policy.yaml'), stringify(policy))
+    mkdirSync(join(directory, 'runbooks'))
+    writeFileSync(join(directory, 'runbooks/asks.yaml'), asks)
+    const shared = {
+      QUORATE_POLICY: join(directory, 'policy.yaml'),
+      QUORATE_RUNBOOKS: join(directory, 'runbooks'),
+      QUORATE_CONSOLE_URL: url,
+    }
+    ;[world, browser] = await Promise.all([
+      startWorld({ settings: { ...shared, QUORATE_HEARTBEAT_TIMEOUT: '10s' } }),
+      launchBrowser(),
+    ])
+    setBackup(world.lab.inventory, { host: 'h4', directory: join(directory, 'vault'), continuous: true })
+    settings = { ...world.environment, QUORATE_HOME: join(directory, 'home') }
+    const login = {
+      QUORATE_OIDC_ISSUER: `http://127.0.0.1:${providerPort}`,
+      QUORATE_OIDC_CLIENT_ID: 'console',
+      QUORATE_OIDC_CLIENT_SECRET: 'of the test',
+    }
+    await start(
+      'provider',
+      [resolve(__dirname, '../support/identity-provider.mjs'), String(providerPort), `${url}/login/callback`],
+      {},
+      /listening/,
+    )
+    await serve('console', port, { ...settings, ...login, QUORATE_KEY: keyFile })
+  })
+  afterAll(async () => {
+    await browser?.close()
+    for (const server of servers) await server.stop()
+    await world?.close()
+    lease?.release()
+    rmSync(directory, { recursive: true })
+  })
+
+  test('a form leads to a plan and a run, without script and by keyboard, and values stay as they are', async () => {
+    const page = await logIn('ada', '/runbooks/asks', { ...phone, javaScriptEnabled: false })
+    await page.getByLabel('member').selectOption({ label: 'etcd-2 (on h2)' })
+    await page.getByLabel('time').fill('2027-03-01T02:00:30')
+    await page.getByText('More inputs').press('Enter')
+    await page.getByLabel('h3 (has etcd-3)').press('Space')
+    await button(page, 'Plan').press('Enter')
+    await button(page, 'Start').press('Enter')
+    await page.getByLabel('value').fill('/var/log/**/a  <b>')
+    await button(page, 'Answer').press('Enter')
+    await page.getByLabel('Type gone').fill('gone')
+    expect(await textOf(page)).toContain('Delete /var/log/**/a  <b> by hand.')
+    await button(page, 'It is done').press('Enter')
+    await page.getByText('2027-03-01T02:00:30Z').waitFor()
+    expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
+  })
+
+  test('a lost quorum is recovered with three clicks of two people, and nothing else decides', async () => {
+    const client = otherClient(world.endpoints[0] ?? '')
+    await client.put('kept').value('yes')
+    const ada = await logIn('ada')
+    await ada.getByText('1 more member may fail').waitFor()
+    await ada.getByText('earliest restorable time').waitFor()
+    await expectUsable(ada, 'healthy')
+    for (const host of ['h2', 'h3']) {
+      await world.lab.kill(host)
+      rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+    }
+    await eventually(async () => {
+      await button(ada, 'Check now').click()
+      await button(ada, /^Plan: Recover/).waitFor({ timeout: 10_000 })
+    })
+    await expectUsable(ada, 'lost')
+
+    await button(ada, /^Plan: Recover/).click()
+    await button(ada, 'Start').waitFor()
+    await expectUsable(ada, 'plan')
+    await button(ada, 'Start').click()
+    await ada.getByText('ada cannot approve').waitFor()
+    expect(await button(ada, 'Approve').count()).toBe(0)
+
+    const path = new URL(ada.url()).pathname
+    const [grace, bob] = [await logIn('grace', path, phone), await logIn('bob', path)]
+    expect(await textOf(grace)).toMatch(
+      /demo has lost its quorum.*Proposed: .*Data loss: .*cannot be undone/s,
+    )
+    expect((await button(grace, 'Approve').boundingBox())?.y).toBeLessThan(700)
+    expect(await textOf(bob)).toContain('does not let you answer')
+    await expectUsable(grace, 'question-phone')
+    await expectUsable(ada, 'question')
+
+    const hash = await grace.inputValue('[name=hash]')
+    const [form, cookie] = [`decision=approve&ask=1&hash=${hash}`, await cookieOf(grace)]
+    const cookies = new Cookies(
+      openSigningKey(keyFile, 'console').sign({ format: 'quorate-session/1' }, 0).value,
+      false,
+    )
+    const [expired = ''] = cookies.write('session', { name: 'grace', groups: ['sre'] }, -1).split(';')
+    expect([
+      await post(path, { cookie, origin: 'http://127.0.0.1:1' }, form),
+      await post(path, { cookie }, form),
+      await post(path, { cookie, origin: 'http://other.example', host: 'other.example' }, form),
+      await post(path, { cookie: expired, origin: url }, form),
+      await post(path, { cookie: cookie.replace('session=e', 'session=f'), origin: url }, form),
+      await post(path, { cookie: await cookieOf(bob), origin: url }, form),
+      await post(path, { cookie: await cookieOf(ada), origin: url }, form),
+      await post(path, { cookie, origin: url }, form.replace('ask=1', 'ask=2')),
+    ]).toEqual([403, 403, 421, 401, 401, 403, 409, 409])
+    await grace.goto(`${url}${path}?${form}`)
+    await grace.getByLabel('Comment').press('Enter')
+    await grace.goto(`${url}/waiting`)
+    await expectUsable(grace, 'waiting-phone')
+
+    await button(grace, 'Approve').click()
+    await ada.getByText('Recovery of a lost quorum.').waitFor()
+    await expectUsable(ada, 'done')
+    expect(await eventually(() => client.get('kept').string())).toBe('yes')
+    client.close()
+  })
+
+  test('an auditor lists that recovery', async () => {
+    const { recoveries } = await eventually(async () => {
+      const { out } = await quorateProcess(
+        ['audit', 'list', '--recoveries', '--since', '90d', '--json'],
+        settings,
+      )
+      expect(out).toContain('"done"')
+      return JSON.parse(out)
+    }, 30_000)
+    expect(recoveries).toMatchObject([
+      {
+        cluster: 'demo',
+        requester: 'ada (verified)',
+        approvers: ['grace (verified)'],
+        outageMostMs: expect.any(Number),
+      },
+    ])
+    const bob = await logIn('bob', '/recoveries')
+    expect(await textOf(bob)).toMatch(/quorum was lost.*grace \(verified\)/s)
+    await expectUsable(bob, 'recoveries')
+    await bob.locator('tbody a').click()
+    await expectUsable(bob, 'report')
+    expect((await bob.goto(`${url}/runbooks/etcd-backup`))?.status()).toBe(403)
+  })
+
+  test('neither a name nor a group gives a role that the console may not vouch for', async () => {
+    expect(await textOf(await logIn('eve'))).toContain('in no group that the policy gives a role')
+  })
+
+  test('without a login it listens only on loopback, for the holder of its token', async () => {
+    expect(await quorateProcess(['serve', '--host', '0.0.0.0'], settings)).toMatchObject({ code: 2 })
+    await serve('local', lease.ports[2], { ...settings, QUORATE_BY: 'eve' })
+    const origin = `http://127.0.0.1:${lease.ports[2]}/`
+    const link = `${origin}?token=${readFileSync(join(world.directory, 'state/console.token'), 'utf8')}`
+    const page = await browser.newPage(phone)
+    for (const wrong of [origin, `${link}x`]) expect((await page.goto(wrong))?.status()).toBe(401)
+    await page.goto(link)
+    expect(page.url()).toBe(origin)
+    await page.goto(`${origin}runbooks/etcd-migrate-node`)
+    await expectUsable(page, 'form-phone')
+  })
+})

@@ -1,0 +1,70 @@
+/** Text without the markup of any medium. All of it is data: a writer lets nothing in it format, link or mention. */
+
+export type Tone = 'good' | 'bad' | 'warn' | 'active' | 'muted'
+
+/** A `title` is bold, an `item` has a bullet, and a `block` keeps its columns in a fixed-width font. */
+export interface Line {
+  readonly kind: 'text' | 'title' | 'item' | 'block'
+  readonly spans: readonly Span[]
+  readonly tone?: Tone
+  /** The line as a runbook wrote it, with its values escaped, for a medium that renders Markdown. */
+  readonly markdown?: string
+}
+
+export type Span =
+  | string
+  | { readonly kind: 'strong'; readonly text: string }
+  /** A name or a command, in a fixed-width font. */
+  | { readonly kind: 'code'; readonly text: string }
+  /** `url` comes from Quorate's own settings. */
+  | { readonly kind: 'link'; readonly text: string; readonly url: string }
+
+export const title = (...spans: readonly Span[]): Line => ({ kind: 'title', spans })
+export const text = (...spans: readonly Span[]): Line => ({ kind: 'text', spans })
+export const item = (...spans: readonly Span[]): Line => ({ kind: 'item', spans })
+export const toned = (tone: Tone, ...spans: readonly Span[]): Line => ({ kind: 'text', spans, tone })
+export const strong = (content: string): Span => ({ kind: 'strong', text: content })
+export const code = (content: string): Span => ({ kind: 'code', text: content })
+
+/** Joins lines and lists of lines, and leaves out the missing ones. */
+export const linesOf = (...parts: readonly (Line | readonly Line[] | undefined | false)[]): readonly Line[] =>
+  parts.flatMap((part) => part || [])
+
+export const textLines = (written: string): readonly Line[] =>
+  written
+    .trimEnd()
+    .split('\n')
+    .map((line) => text(line))
+
+export const spanText = (span: Span): string => (typeof span === 'string' ? span : span.text)
+
+export const lineText = ({ kind, spans }: Line): string =>
+  `${kind === 'item' ? '• ' : ''}${spans.map(spanText).join('')}`
+
+/** The width of a phone. */
+const columns = 40
+
+/** Counts the rows of a text on a phone. */
+export function rowsOf(written: string): number {
+  let [rows, used] = [1, -1]
+  for (const { length } of written.split(' ')) {
+    if (used >= 0 && used + 1 + length > columns) [rows, used] = [rows + 1, -1]
+    used += 1 + length
+    while (used > columns) [rows, used] = [rows + 1, used - columns]
+  }
+  return rows
+}
+
+/** Returns the whole sentences of a text that fit some rows of a phone, or else its first words. */
+export function withinRows(written: string, rows: number): string {
+  const line = written.trim().replace(/\s*\n\s*/g, ' ')
+  if (line.length <= rows * columns && rowsOf(line) <= rows) return line
+  const start = line.slice(0, rows * columns)
+  for (const end of [/(?<=[.!?]) /g, / /g]) {
+    const fitting = [...start.matchAll(end)].findLast(
+      ({ index }) => rowsOf(`${start.slice(0, index)} …`) <= rows,
+    )
+    if (fitting) return `${start.slice(0, fitting.index)} …`
+  }
+  return `${start.slice(0, -1)}…`
+}

@@ -1,0 +1,140 @@
+import { marginAfter } from '../../dsl/inventory/cluster-model.ts'
+import { lockLabel } from '../../dsl/program/lock.ts'
+import type { Json } from '../../dsl/program/program.ts'
+import { valueText } from '../../dsl/program/value-text.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
+import { isoTime } from '../../dsl/util/text.ts'
+import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../../workflows/contract/plan.ts'
+import { type Line, linesOf, toned } from './lines.ts'
+
+/** A plan as every medium shows it. Only the terminal and the Temporal UI add each step with its commands. */
+
+/** `etcd-backup cluster=demo prune=true` */
+export const planCommand = (runbook: string, given: Readonly<Record<string, Json>>): string =>
+  [
+    runbook,
+    ...Object.entries(given).map(
+      ([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
+    ),
+  ].join(' ')
+
+/** The inputs that have a value, as people write them: `member=etcd-1`. */
+export const inputTexts = ({ inputs, types = {} }: Plan): readonly string[] =>
+  Object.entries(inputs).flatMap(([name, value]) =>
+    name === 'cluster' || value === null || value === '' || (Array.isArray(value) && value.length === 0)
+      ? []
+      : [`${name}=${valueText(value, types[name])}`],
+  )
+
+export const verdictLines = ({ verdict, lockedBy }: Plan): readonly Line[] =>
+  linesOf(
+    lockedBy &&
+      toned(
+        'warn',
+        `${lockLabel(lockedBy)} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${isoTime(lockedBy.sinceMs)}. ${lockedBy.elsewhere ?? ''}`.trim(),
+      ),
+    verdict.kind === 'ready'
+      ? toned('good', lockedBy ? 'It could run once the lock is free.' : 'It could run now.')
+      : toned('bad', `It would be refused at “${verdict.summary}”: ${verdict.why}`),
+  )
+
+export type PlanSection = readonly [title: string, items: readonly string[]]
+
+/** The effects of a plan. With `isShort`, questions have only their names, and what is unknown is left out. */
+export function planSections(plan: Plan, isShort = false): readonly PlanSection[] {
+  const { membership, approvals, noReturn, open, warnings = [] } = plan
+  const all: readonly PlanSection[] = [
+    ['members', membership ? memberTexts(membership) : []],
+    ['margin', membership ? marginTexts(membership) : []],
+    ['asks people', approvals.map((one) => askedText(one, isShort))],
+    ['no way back', noReturn.map(({ summary, why }) => `after “${summary}”: ${why}`)],
+    ['not known yet', isShort ? [] : open],
+    ['warnings', warnings],
+    ['duration', durationTexts(plan).slice(0, isShort && plan.durations.runs === 0 ? 0 : 1)],
+  ]
+  return all.filter(([, items]) => items.length > 0)
+}
+
+/** A plan as the items of a short list. */
+export const planSummary = (plan: Plan): readonly string[] => [
+  ...changeLines(plan),
+  ...planSections(plan, true).flatMap(([title, items]) => items.map((one) => `${title}: ${one}`)),
+]
+
+const MOST_STEPS = 15
+
+/** The steps that change something. The others are only counted. */
+export function changeLines({ steps }: Plan): readonly string[] {
+  const changes = steps.filter(
+    ({ effect, happens, preview }) =>
+      effect !== undefined && effect !== 'read' && happens !== 'no' && preview?.there !== true,
+  )
+  if (changes.length === 0) return ['It would change nothing now.']
+  // In a summary, `…` stands for a value that only the run will know.
+  const shown = changes.filter(({ summary }) => !summary.includes('…')).slice(0, MOST_STEPS)
+  const more = changes.length - shown.length
+  const open = changes.some(({ summary }) => summary.includes('…'))
+    ? ', which depend on what the run finds'
+    : ''
+  const checks = steps.filter(({ effect, gate }) => effect === 'read' || gate !== undefined).length
+  return [
+    ...shown.map(stepLine),
+    ...(more > 0 ? [`… and ${more} more changes${open}`] : []),
+    ...(checks > 0 ? [`${checks} checks before, between and after`] : []),
+  ]
+}
+
+function stepLine({ summary, effect, happens, standing }: PlannedStep): string {
+  const isDisruptive = effect === 'disrupt'
+  const isDangerous = isDisruptive || effect === 'destroy'
+  const notes = [
+    isDangerous ? `${effect}s` : '',
+    happens === 'perhaps' ? 'perhaps' : '',
+    isDisruptive && standing !== undefined
+      ? `then ${standing.up} of ${standing.voters} serve, ${standing.margin < 0 ? 'no quorum' : `margin ${standing.margin}`}`
+      : '',
+  ].filter((note) => note !== '')
+  return `${isDangerous ? '⚠️ ' : ''}${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`
+}
+
+const signs = { added: '+', removed: '-', changed: '~' } as const
+
+const memberTexts = ({ before, differences, after }: PlannedMembership): readonly string[] => [
+  ...differences.map(({ kind, member, what }) => `${signs[kind]} ${member}  ${what.join(', ')}`),
+  ...(differences.length === 0 ? ['no changes'] : []),
+  ...(before.leader === after.leader
+    ? []
+    : [`leader: ${before.leader || 'none'} now, ${after.leader || 'elected by the members'} afterwards`]),
+]
+
+function marginTexts({ lowest, standing, after, unsure }: PlannedMembership): readonly string[] {
+  const marginText = (margin: number) => (margin < 0 ? 'no quorum' : String(margin))
+  const low =
+    lowest.summary === undefined || lowest.margin >= standing.margin || standing.margin < 0
+      ? ''
+      : `, ${marginText(lowest.margin)} at the lowest (${lowest.up} of ${lowest.voters} voters serve at “${lowest.summary}”)`
+  return [
+    `${marginText(standing.margin)} now${low}, ${marginAfter(after)}`,
+    ...unsure.map((why) => `this may change: ${why}`),
+  ]
+}
+
+function askedText(
+  { summary, message, text = message, by, people = 1, allows }: PlannedApproval,
+  isShort: boolean,
+): string {
+  const who = [
+    ...(people > 1 ? [`${people} people`] : []),
+    ...(by === undefined ? [] : [`as ${by.join(' or ')}`]),
+  ]
+  const name = `${summary}${who.length === 0 ? '' : ` (${who.join(', ')})`}`
+  return isShort ? name : `${name}: ${text}${allows === undefined ? '' : ` ${allows}`}`
+}
+
+function durationTexts({ durations, verdict }: Plan): readonly string[] {
+  const total = durations.byStep['']
+  if (verdict.kind === 'refused') return []
+  if (durations.runs === 0 || total === undefined) return ['unknown, because there are no past runs']
+  const runs = durations.runs === 1 ? 'the only past run' : `the median of ${durations.runs} past runs`
+  return [`${elapsed(total)}, ${runs}; this includes waiting for people`]
+}

@@ -1,0 +1,154 @@
+import { identityText } from '../../dsl/policy/person.ts'
+import { lockLabel } from '../../dsl/program/lock.ts'
+import { bytesText, elapsed } from '../../dsl/util/duration.ts'
+import { afterColon, isoTime } from '../../dsl/util/text.ts'
+import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
+import type { RunStatus } from '../../workflows/contract/run-api.ts'
+import { type Line, linesOf, type Tone, toned } from './lines.ts'
+import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+
+/** The words, signs and sentences of a run, for every medium. */
+
+export interface Appearance {
+  readonly sign: string
+  readonly word: string
+  readonly tone: Tone
+}
+
+const look = (sign: string, word: string, tone: Tone): Appearance => ({ sign, word, tone })
+
+export const phaseLooks: Readonly<Record<RunPhase, Appearance>> = {
+  starting: look('⏳', 'starting', 'muted'),
+  queued: look('⏳', 'queued', 'warn'),
+  running: look('▶️', 'running', 'active'),
+  paused: look('⏸️', 'paused', 'warn'),
+  waiting: look('✋', 'waits for a decision', 'bad'),
+  rollingBack: look('↩️', 'rolling back', 'warn'),
+  done: look('✅', 'done', 'good'),
+  rolledBack: look('↩️', 'rolled back', 'warn'),
+  aborted: look('❌', 'aborted', 'bad'),
+  cancelled: look('❌', 'cancelled', 'warn'),
+  failed: look('❌', 'failed', 'bad'),
+}
+
+/** The state of a run in words; "" if it is not known. */
+export const stateWords = ({
+  phase,
+  terminated,
+}: {
+  readonly phase?: RunPhase
+  readonly terminated?: true
+}): string => (terminated ? 'terminated' : phase === undefined ? '' : phaseLooks[phase].word)
+
+export const stepLooks: Readonly<Record<StepStatus, Appearance>> = {
+  pending: look('○', '', 'muted'),
+  running: look('●', '', 'active'),
+  done: look('✔', '', 'good'),
+  rescued: look('✔', 'rescued', 'warn'),
+  skipped: look('·', 'skipped', 'warn'),
+  notNeeded: look('·', 'not needed', 'muted'),
+  failed: look('✖', 'failed', 'bad'),
+  waiting: look('✖', 'failed, waits', 'bad'),
+  asking: look('?', 'waits for an answer', 'warn'),
+  undone: look('↺', 'undone', 'warn'),
+}
+
+/** The state, time, progress and note of a step. Without `nowMs` they have no running clock. */
+export function stepNotes(step: StepView, progress = '', nowMs?: number): readonly string[] {
+  const { status, note = '' } = step
+  // The question of a waiting step is shown by itself.
+  const isAsked = status === 'waiting' || status === 'asking'
+  return [stepLooks[status].word, timeOf(step, nowMs), progress, isAsked ? '' : note].filter(Boolean)
+}
+
+function timeOf({ status, startedMs, endedMs, untilMs }: StepView, nowMs: number | undefined): string {
+  if (startedMs === undefined || status === 'notNeeded') return ''
+  if (status !== 'running') return endedMs === undefined ? '' : elapsed(endedMs - startedMs)
+  if (nowMs === undefined)
+    return untilMs === undefined ? '' : `since ${isoTime(startedMs)}, until ${isoTime(untilMs)}`
+  return `${elapsed(nowMs - startedMs)}${untilMs === undefined ? '' : ` of ${elapsed(untilMs - startedMs)}`}`
+}
+
+interface Progress {
+  readonly done?: number
+  readonly total?: number
+  readonly unit?: string
+}
+
+export const amountOf = ({ unit }: Progress, amount: number): string =>
+  unit === 'bytes' ? bytesText(amount) : String(amount)
+
+/** Undefined if the total is unknown. `amounts` is `1.2 GiB of 3 GiB`. */
+export function shareOf(
+  progress: Progress,
+): { readonly percent: number; readonly amounts: string } | undefined {
+  const { done, total = 0 } = progress
+  if (done === undefined || total <= 0) return undefined
+  const percent = Math.max(0, Math.min(100, Math.floor((100 * done) / total)))
+  return { percent, amounts: `${amountOf(progress, done)} of ${amountOf(progress, total)}` }
+}
+
+type Situation = Partial<Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequested' | 'untold'>> & {
+  readonly view: Pick<RunStatus['view'], 'overrides'>
+}
+
+const mostOverrides = 10
+
+/** Overridden guards, missed notifications, and why an open run does not proceed. */
+export function situationLines(
+  { view, paused, queuedBehind, cancelRequested, untold }: Situation,
+  isOpen: boolean,
+): readonly Line[] {
+  return linesOf(
+    view.overrides
+      ?.slice(-mostOverrides)
+      .map(({ guard, by, comment, summary, refusal }) =>
+        toned(
+          'bad',
+          `OVERRIDDEN: the guard "${guard}" at "${summary}", approved by ${by}${comment && ` (${comment})`}. It had refused: ${refusal}`,
+        ),
+      ),
+    untold?.map(({ channel, reason }) => toned('warn', `Warning: ${channel} was not notified: ${reason}`)),
+    isOpen &&
+      paused &&
+      toned(
+        'warn',
+        `Paused by ${identityText(paused)} at ${isoTime(paused.sinceMs)}${afterColon(paused.reason)}`,
+      ),
+    isOpen &&
+      queuedBehind &&
+      toned(
+        'warn',
+        `Waiting for the lock of ${lockLabel(queuedBehind)}. ${queuedBehind.run} of ${queuedBehind.by} has held it since ${isoTime(queuedBehind.sinceMs)}.${queuedBehind.elsewhere === undefined ? '' : ' It belongs to another Quorate.'}`,
+      ),
+    isOpen && cancelRequested === true && toned('warn', 'Cancelled: the run ends before its next step.'),
+  )
+}
+
+/** The title of a runbook, with the cluster that it works on. */
+export const withCluster = (title: string, cluster: string | undefined): string =>
+  cluster === undefined ? title : `${title} (${cluster})`
+
+export function memberView(member: MemberStatus, nowMs: number): Appearance {
+  const [{ healthy, reachable, serves, isLearner }, word] = [member, stateOf(member, nowMs)]
+  if (healthy) return look('✔', word, 'good')
+  if (reachable && isLearner) return look('○', word, 'warn')
+  return serves === 'unknown' ? look('?', word, 'warn') : look('✖', word, 'bad')
+}
+
+/** Under load, members are always some entries behind. A smaller number is not shown. */
+const NOTEWORTHY_LAG = 100
+
+function stateOf(member: MemberStatus, now: number): string {
+  const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
+  if (!reachable) {
+    const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
+    const reason = why.replace(/^.* (does not answer|rejects the request): /, '')
+    const state = member.serves === 'no' ? 'unreachable' : 'unknown'
+    return `${state}${lasted}${reason === '' ? '' : `: ${reason}`}`
+  }
+  const role = isLeader ? 'leads' : isLearner ? 'learner' : ''
+  const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''
+  const text = [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
+  return text
+}

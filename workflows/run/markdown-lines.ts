@@ -1,0 +1,72 @@
+import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
+import type { Json } from '../../dsl/program/program.ts'
+import { optionsToFillIn } from '../../dsl/program/run-options.ts'
+import { isJsonMap } from '../../dsl/util/json.ts'
+import { type Line, lineText, type Span } from '../../views/run/lines.ts'
+import { resultLines } from '../../views/run/outputs.ts'
+import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
+
+/** Writes the views of a run as Markdown for the Temporal UI. */
+
+type Outputs = Readonly<Record<string, Json>>
+
+const longest = 4000
+
+/** Returns one paragraph for each line, and one for each list and each text of a runbook. */
+export function paragraphsOf(lines: readonly Line[]): readonly string[] {
+  const paragraphs: string[] = []
+  for (const [at, line] of lines.entries()) {
+    const written =
+      line.kind === 'block'
+        ? blockOf(lineText(line))
+        : withFlagsAsCode(line.spans.map(spanOf).join('').trim())
+    if (line.markdown !== undefined)
+      paragraphs.push(
+        `${lines[at - 1]?.markdown === undefined ? '' : `${paragraphs.pop()}\n`}${line.markdown}`,
+      )
+    else if (line.kind === 'item')
+      paragraphs.push(`${lines[at - 1]?.kind === 'item' ? `${paragraphs.pop()}\n` : ''}- ${written}`)
+    else if (written !== '') paragraphs.push(line.kind === 'title' ? `**${written}**` : written)
+  }
+  return paragraphs
+}
+
+function spanOf(span: Span): string {
+  if (typeof span === 'string')
+    return `${/^\s/.test(span) ? ' ' : ''}${escaped(span, longest)}${/\S\s+$/.test(span) ? ' ' : ''}`
+  if (span.kind === 'code') return codeSpan(span.text, longest)
+  return span.kind === 'link' ? `[${escaped(span.text)}](${span.url})` : `**${escaped(span.text, longest)}**`
+}
+
+/** An indented block, which no text can leave. */
+const blockOf = (written: string): string =>
+  written
+    .split('\n')
+    .map((line) => `    ${line.replace(/\p{C}/gu, ' ')}`)
+    .join('\n')
+
+/** The outputs of a run, up to 20 kB. */
+export function outputLines(outputs: Outputs): readonly string[] {
+  const all = paragraphsOf(resultLines(outputs))
+  let size = 0
+  const shown = all.filter((paragraph) => (size += paragraph.length) <= 20_000)
+  return shown.length === all.length ? shown : [...shown, 'The result of this workflow has more.']
+}
+
+/** The links for the runbook that the output `next` recommends. `ending` makes their IDs new. */
+export function nextLines(
+  { next }: Outputs,
+  cluster: string,
+  ui: UiPaths,
+  ending: string,
+): readonly string[] {
+  const { runbook, inputs } = isJsonMap(next) ? next : {}
+  if (typeof runbook !== 'string' || !/^[\w.-]+$/.test(runbook) || !isJsonMap(inputs)) return []
+  const given = { cluster, ...inputs }
+  const line = (verb: string, type: string, id: string, input: object): string =>
+    `[${verb} ${escaped(runbook)}](${startPage(ui, type, `${id}-${ending}`)}) with ${codeSpan(JSON.stringify(input), 2000)}`
+  return [
+    line('Plan', 'quoratePlan', `plan-${runbook}`, { runbook, inputs: given }),
+    line('Start', runbook, runbook, { ...given, ...optionsToFillIn }),
+  ]
+}
