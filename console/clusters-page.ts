@@ -34,7 +34,17 @@ export async function clustersPage(visit: Visit): Promise<Page> {
   const cards = await Promise.all(
     matching.slice(from, from + clustersInPage).map(async (cluster) => {
       const runs = open.filter((run) => run.cluster === cluster.name && may('look', chatTargetOf(run)))
-      return cardOf({ visit, programs, cluster, runs }, await readObservation(visit.store, cluster.name))
+      const { runs: recent } = await visit.store.runs({ cluster: cluster.name, limit: 5 })
+      const changedMs = Math.max(
+        ...recent.map(
+          ({ began, ended }) =>
+            (began?.runbook !== inspection && ended?.outcome !== 'planned' && ended?.endedMs) || 0,
+        ),
+      )
+      return cardOf(
+        { visit, programs, cluster, runs, changedMs },
+        await readObservation(visit.store, cluster.name),
+      )
     }),
   )
   return page('Clusters', [
@@ -55,6 +65,8 @@ interface Card {
   readonly programs: ReadonlyMap<string, Program>
   readonly cluster: Cluster
   readonly runs: readonly RunSummary[]
+  /** When the last run ended that may have changed the cluster. */
+  readonly changedMs: number
 }
 
 function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
@@ -63,7 +75,9 @@ function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
     runs,
   } = card
   const isChecked = runs.some(({ runbook }) => runbook === inspection)
-  const isStale = !isChecked && Date.now() - (seen?.atMs ?? 0) > staleMs
+  const isOutdated = seen !== undefined && seen.atMs < card.changedMs
+  const isStale = kind === undefined && !isChecked && (isOutdated || Date.now() - (seen?.atMs ?? 0) > staleMs)
+  const check = `/clusters/${encodeURIComponent(name)}`
   const when =
     seen &&
     html`As
@@ -73,13 +87,8 @@ function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
     <h2>${name}</h2>
     ${live(`${name}/runs`, runLinks(runs.filter(({ runbook }) => runbook !== inspection)))}
     ${live(`${name}/state`, seen ? stateOf(card, seen) : html`<p>Its state is unknown. The inventory has ${Object.keys(members).join(', ')}.</p>`)}
-    ${live(`${name}/time`, html`<p class="note">${when} ${isChecked && 'A check is running.'}</p>`)}
-    <form
-      class="actions"
-      method="post"
-      action="/clusters/${encodeURIComponent(name)}"
-      ${flag(isStale && kind === undefined, html`data-stale`)}
-    >
+    ${live(`${name}/time`, html`<p class="note" ${flag(isStale, html`data-stale="${check}"`)}>${when} ${isOutdated && html`<strong class="warn">A run has ended since.</strong>`} ${isChecked && 'A check is running.'}</p>`)}
+    <form class="actions" method="post" action="${check}">
       ${kind === undefined && html`<button>Check now</button>`}
       <a href="${withClusterField('/runbooks', name)}">Runbooks</a>
       <a href="/runs?cluster=${encodeURIComponent(name)}">Past runs</a>

@@ -35,6 +35,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
   const { title, lead, how, evidence, terms, choices: all } = questionView(waiting)
   const [choices, { approval, ask }] = [choicesFor(visit, run), waiting]
   const key = `${id}-${ask}`
+  const effects = all.map(({ label, effect }) => item(`${label}: ${effect}`))
   const has = (kind: string) => choices.some((one) => one.kind === kind)
   // The Enter key in a field presses the first button, so that one does nothing.
   const form = html`<form method="post" action="${consolePage('', 'live', id)}">
@@ -79,10 +80,11 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     </h2>
     ${linesHtml(lead)}
     <p>${how}</p>
+    ${approval === undefined && linesHtml(effects)}
     ${choices.length > 0 ? form : html`<p class="warn">${whyNone}</p>`}
     <details id="details-${key}">
       <summary>Details</summary>
-      ${linesHtml([...evidence, ...all.map(({ label, effect }) => item(`${label}: ${effect}`)), ...terms])}
+      ${linesHtml([...evidence, ...(approval ? effects : []), ...terms])}
     </details>
   </section>`
 }

@@ -1,7 +1,7 @@
 /**
  * The only script of the console, which works without it. It reloads the parts of a page that have `data-live`, and replaces
  * those that have changed. The buttons of a new part wait a second, so that a click meant for the old part decides nothing.
- * It also sends the forms with `data-stale` once, which check a cluster.
+ * It also starts the check of each cluster with `data-stale`, at most twice a minute.
  */
 export const script = `
 const parts = (page) => new Map([...page.querySelectorAll('[data-live]')].map((part) => [part.dataset.live, part]))
@@ -30,10 +30,18 @@ async function update() {
       setTimeout(() => (button.disabled = false), 1000)
     }
   }
+  checkClusters()
   setTimeout(poll, 1500)
 }
 const poll = () => (document.hidden ? document.addEventListener('visibilitychange', poll, { once: true }) : update())
 if (known.size > 0) setTimeout(poll, 1000)
-for (const form of [...document.querySelectorAll('form[data-stale]')].slice(0, 12))
-  fetch(form.action, { method: 'POST', redirect: 'manual' }).catch(() => undefined)
+const checkedMs = new Map()
+function checkClusters() {
+  for (const { dataset: { stale } } of document.querySelectorAll('[data-stale]')) {
+    if (Date.now() - checkedMs.get(stale) < 30000) continue
+    checkedMs.set(stale, Date.now())
+    fetch(stale, { method: 'POST', redirect: 'manual' }).catch(() => undefined)
+  }
+}
+checkClusters()
 `

@@ -142,7 +142,14 @@ export function outageText(recovery: Recovery): string {
       `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless it served between two looks)' : ''}`,
     mostMs !== undefined && `at most ${elapsed(mostMs)}`,
   ].filter(Boolean)
-  return `${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
+  const { leaderLost, resumed, planned } = recovery
+  const sinceLossMs =
+    planned || meanwhile === 'writes' ? NaN : (resumed.latestMs ?? NaN) - (leaderLost?.atMs ?? NaN)
+  const likely =
+    sinceLossMs > (leastMs ?? 0) && sinceLossMs <= (mostMs ?? Infinity)
+      ? `about ${elapsed(sinceLossMs)} by a member's log; `
+      : ''
+  return `${likely}${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
 }
 
 function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, planned }: Recovery): Wording {

@@ -205,13 +205,14 @@ export function marginSection(report: Report): Section | undefined {
   const points = margin.filter(
     (point, at) => margin[at - 1]?.margin !== point.margin || margin[at - 1]?.voters !== point.voters,
   )
+  const said = (point: { readonly margin: number }) => (point.margin < 0 ? 'no quorum' : String(point.margin))
   const lowest = margin.reduce((low, point) => (point.margin < low.margin ? point : low))
   return {
     id: 'margin',
     title: 'Quorum margin over time',
     blocks: [
       paragraph(
-        phrase`The number of members that may still fail: ${first.margin} at first, ${lowest.margin} at the lowest (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' Below 0 there is no quorum.')}`,
+        phrase`The number of members that may still fail: ${said(first)} at first, ${said(lowest)} at the lowest (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' Below 0 there is no quorum.')}`,
       ),
       { kind: 'drawing', markup: lane('margin', curve(points, whole, scale)) },
       tableOf(

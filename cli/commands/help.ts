@@ -87,13 +87,13 @@ function listed(commands: readonly Command[]): string {
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Try it': ['demo', 'up', 'down', 'lab'],
   Start: ['runbooks', 'plan', 'run', 'fleet', 'link'],
-  Watch: ['runs', 'show', 'watch'],
+  Watch: ['runs', 'show', 'watch', 'serve'],
   Answer: ['approve', 'reject', 'confirm', 'answer', 'retry', 'skip', 'rollback', 'abort'],
   Stop: ['pause', 'resume', 'cancel'],
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
-  'Set up': ['inventory', 'worker', 'serve', 'doctor', 'policy', 'key', 'chatops', 'alerts'],
+  'Set up': ['inventory', 'worker', 'doctor', 'policy', 'key', 'chatops', 'alerts'],
   Help: ['docs', 'help', 'version', 'completion'],
 }
 

@@ -5,7 +5,6 @@ import { withConnection } from '../connection.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { keysHelp, runHelp, watchToEnd } from '../follow-run.ts'
 import { runJson } from '../run-outcome.ts'
-import { renderView } from '../view/view.ts'
 import { printPlan } from './plan.ts'
 
 export const show: Command = {
@@ -32,6 +31,7 @@ export const show: Command = {
       const { columns } = terminal.size()
       const options = { columns, colour: terminal.colour, now: Date.now(), details: true }
       const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
+      const { renderView } = await import('../view/view.ts')
       terminal.out([...renderView(run, options), ...decisions].join('\n'))
       return exitCodes.done
     }),

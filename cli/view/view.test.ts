@@ -170,7 +170,7 @@ describe('a run as lines', () => {
       '',
       'etcd-1: stop etcd may or may not have taken effect',
       'the connection broke',
-      'A rollback undoes the changes so far.',
+      'A rollback undoes 2 steps.',
       'Retry, roll back or abort.',
       'Waiting for a decision for 5.0 s:',
       '  quorate retry kfwtz     retry the step',

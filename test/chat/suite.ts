@@ -348,7 +348,7 @@ export function chatSuite(
           )
           expect(new Set(ofAlert.map(({ id, thread = id }) => thread)).size).toBe(1)
           const showsOutcome = ({ thread, text }: BotMessage) =>
-            thread === undefined && /^✅ Alert etcdMembersDown/.test(text)
+            thread === undefined && text.startsWith('✅ Alert etcdMembersDown')
           await until('the outcome in the root', async () => (await stage.said()).some(showsOutcome))
           expect(await membersNow(world)).toHaveLength(3)
         } finally {

@@ -234,6 +234,8 @@ outputs:
     await button(grace, 'Approve').click()
     await ada.getByText('Recovery of a lost quorum.').waitFor()
     await expectUsable(ada, 'done')
+    await ada.goto(url)
+    await ada.getByText('1 more member may fail').waitFor()
     expect(await eventually(() => client.get('kept').string())).toBe('yes')
     client.close()
   })
@@ -256,6 +258,7 @@ outputs:
       },
     ])
     const bob = await logIn('bob', '/recoveries')
+    expect((await quorateProcess(['docs', 'console'], settings)).out).toContain('# The console')
     expect(await textOf(bob)).toMatch(/quorum was lost.*grace \(verified\)/s)
     await expectUsable(bob, 'recoveries')
     await bob.locator('tbody a').click()

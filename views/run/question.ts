@@ -98,7 +98,7 @@ function failureText({ failure, note, offers, takesBack, rollingBack }: Waiting,
     : offers.includes('rollback')
       ? takesBack.length === 0
         ? 'There is nothing to undo.'
-        : 'A rollback undoes the changes so far.'
+        : `A rollback undoes ${takesBack.length === 1 ? 'one step' : `${takesBack.length} steps`}.`
       : 'The run cannot be rolled back.'
   const short = withinRows(failure.message, Math.max(1, rows - 1 - (note === undefined ? 0 : rowsOf(note))))
   return {

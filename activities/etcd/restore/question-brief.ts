@@ -53,7 +53,7 @@ function lossOf(
     if (lostRevisions === 0 && !survey.lossByHost[host]?.dropped) return 'none'
     const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
     return ledMs > 0
-      ? `any writes after about ${utcOf(new Date(ledMs).toISOString())}`
+      ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`
       : 'writes that only other members had'
   }
   if (sent && lostRevisions === 0) return 'none'
