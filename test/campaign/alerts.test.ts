@@ -267,7 +267,7 @@ test('a proposal is withdrawn when its alert resolves, and a viewer cannot accep
   await world.lab.kill('h3')
   const proposal = await heard(/run etcd-start-members\?/, 'approve')
   await ada?.say('details', proposal.thread ?? proposal.id)
-  await heard(/h3: start etcd/)
+  await heard(/etcd-3: start etcd on h3/)
   await bob?.choose(proposal.id, 'approve')
   await heard(/bob may not decide/)
   await world.lab.startHost('h3')

@@ -9,6 +9,7 @@ import {
 } from '@temporalio/workflow'
 import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
 import { type Cure, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
+import { withinRows } from '../../views/run/lines.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -146,7 +147,8 @@ export class Incident {
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
       lines: [...more, ...finding.lines],
-      cause: [cause, ...more].join(' '),
+      // What stands in the way of a remedy must be among the first lines.
+      cause: more.length > 0 ? [withinRows(cause, 3), ...more].join(' ') : cause,
     })
     if (finding.kind === 'person') return byHand()
     const { state, planned: offered } = this.#asked ?? {}
@@ -259,12 +261,12 @@ export class Incident {
       await this.#carryOut(planned, { by: requesterOf(allowing) })
       return false
     }
-    const lines = [...this.#note, ...(whyAsked ? [whyAsked] : []), ...offer.lines]
+    const notes = [...this.#note, ...(whyAsked ? [whyAsked] : [])]
     const findings: Findings = {
       cluster: this.#request.target.cluster,
       alerts: this.firing.length > 0 ? this.firing : this.#request.alerts,
-      lines,
-      cause: [...this.#note, offer.cause].join(' '),
+      lines: [...notes, ...offer.lines],
+      cause: [...notes, offer.cause].join(' '),
     }
     this.board.ask(planned ? proposalOf(findings, planned.plan) : handOverOf(findings))
     this.#asked = { ...offer, sinceMs: Date.now() }

@@ -4,7 +4,7 @@ import type { Plan, PlannedApproval } from '../contract/plan.ts'
 import type { Approval } from '../contract/ports.ts'
 import { escaped } from '../interpreter/escaped.ts'
 import { planCommand, planSummary } from '../../views/run/plan.ts'
-import { withinRows } from '../../views/run/lines.ts'
+import { rowsOf, withinRows } from '../../views/run/lines.ts'
 
 /** A question of an incident. */
 export interface IncidentQuestion {
@@ -33,7 +33,7 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
   const off = [plan.inputs['acknowledgeUnreachable'] ?? []].flat().filter((host) => typeof host === 'string')
   const others = plan.approvals.filter((one) => one !== first)
   return {
-    summary: `${titleOf(findings)}: run ${plan.runbook}?`,
+    summary: titleOf(findings, `run ${plan.runbook}?`),
     approval: {
       starts: { runbook: plan.runbook, inputs: plan.given },
       ...(first?.harm && { harm: first.harm }),
@@ -59,17 +59,14 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
 
 /** What is wrong, for an incident that has no run to offer. */
 export const handOverOf = (findings: Findings): IncidentQuestion => ({
-  summary: `${titleOf(findings)}: this needs a person`,
+  summary: titleOf(findings, 'this needs a person'),
   approval: {
     ...approvalOf([
       ...whatIsWrong(findings),
       '',
       `Confirm when that is done, and ${findings.cluster} is examined again. Reject to close this incident.`,
     ]),
-    ...briefOf([
-      withinRows(findings.cause, 6),
-      'Quorate has no remedy for this. Confirm when you have repaired it.',
-    ]),
+    ...briefOf([withinRows(findings.cause, 7), 'Confirm when you have dealt with it.']),
     manual: true,
   },
 })
@@ -89,8 +86,14 @@ export function firstApproval({ steps, approvals: [first] }: Plan): PlannedAppro
 const linesOf = ({ message, text = message }: PlannedApproval): readonly string[] =>
   text.split('\n').filter(Boolean)
 
-const titleOf = ({ alerts, cluster }: Findings): string =>
-  `${shortened(alertNames(alerts), 100)} on ${cluster}`
+/** A title has two rows. The names of the alerts give way to the request. */
+function titleOf({ alerts, cluster }: Findings, request: string): string {
+  const others = new Set(alerts.map(({ name }) => name)).size - 1
+  const titles = [alertNames(alerts), `${alerts[0]?.name} and ${others} more`].map(
+    (names) => `${names} on ${cluster}: ${request}`,
+  )
+  return titles.find((title) => rowsOf(title) <= 2) ?? `Alert on ${cluster}: ${request}`
+}
 
 function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
   const more = (count: number, what: string) => (count > 0 ? [`… and ${count} more ${what}`] : [])

@@ -1,0 +1,23 @@
+import { expect, test } from '@jest/globals'
+import { rowsOf } from '../../views/run/lines.ts'
+import { handOverOf } from './proposal.ts'
+
+test.each([
+  [['etcdNoLeader'], 'etcdNoLeader on demo: this needs a person'],
+  [
+    ['etcdInsufficientMembers', 'etcdMembersDown', 'etcdHighNumberOfLeaderChanges'],
+    'etcdInsufficientMembers and 2 more on demo: this needs a person',
+  ],
+  [['x'.repeat(100)], 'Alert on demo: this needs a person'],
+])('the title for the alerts %j keeps its request', (names, title) => {
+  const alerts = names.map((name) => ({
+    id: name,
+    name,
+    instance: '',
+    summary: '',
+    firedMs: 0,
+    receivedMs: 0,
+  }))
+  const { summary } = handOverOf({ cluster: 'demo', alerts, lines: [], cause: '' })
+  expect([summary, rowsOf(summary) <= 2]).toEqual([title, true])
+})
