@@ -94,6 +94,8 @@ import {
 import { serviceJoin } from './etcd/service/join.ts'
 import { serviceRestart } from './etcd/service/restart.ts'
 import { backupTimelines } from './etcd/changes/timelines.ts'
+import { hostReboot } from './custom/host-reboot.ts'
+import { leftoversList, leftoversRemove } from './etcd/leftovers/actions.ts'
 
 const all: readonly Action[] = [
   clusterInspect,
@@ -102,6 +104,9 @@ const all: readonly Action[] = [
   hostRunRead,
   hostRunChange,
   hostRunDisrupt,
+  hostReboot,
+  leftoversList,
+  leftoversRemove,
   fileWrite,
   fileRestore,
   inspect,

@@ -3,7 +3,7 @@ import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { cached } from '../dsl/util/cached.ts'
 import { type Allowed, allowedAddresses } from './common/http/allowed.ts'
 import { createHttp } from './common/http/client.ts'
-import type { SharedInventory } from './engine/action/action.ts'
+import type { RecordedRuns, SharedInventory } from './engine/action/action.ts'
 import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
 import { type EtcdEnvironment, ownHostsOf } from './etcd/client/environment.ts'
@@ -15,6 +15,7 @@ export interface EnvironmentOptions {
   /** Reads the inventory. Throws `InputError` if it is invalid. */
   readonly loadInventory: () => Promise<Inventory>
   readonly shared?: SharedInventory
+  readonly runs?: RecordedRuns
   readonly record: RecordPort
   readonly recordWaitMs?: number
   readonly ssh?: HostsOptions
@@ -48,6 +49,7 @@ export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment 
   return {
     inventory: loadInventory,
     shared: options.shared,
+    runs: options.runs,
     record: redactedRecord(record),
     recordWaitMs,
     hosts,

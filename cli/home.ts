@@ -36,6 +36,8 @@ export interface Up {
   readonly state: string
   /** The version of etcd in its lab. */
   readonly etcd?: string
+  /** A later version, whose programs the worker has. */
+  readonly upgrade?: string
   /** The QUORATE_RUNBOOKS of its worker. */
   readonly runbooks?: string
   /** The QUORATE_ACTIONS of its worker. */

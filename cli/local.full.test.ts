@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
 import { localEnvironment, localPlace, noteOpen, placeOfRun, preparePlace } from './stack/local-place.ts'
+import { announceUp } from './home.ts'
+import { quorateProcess } from '../test/support/cli-process.ts'
 
 // test/campaign/local.test.ts starts the servers.
 
@@ -50,3 +52,21 @@ test('a local run is found by its letters, and a command that misses it says how
     `This machine has open runs (bcdfghjk) of its own. To reach them, add: --local --inventory ${good}`,
   )
 })
+
+test('no command falls back to the inventory of a running `quorate up`', async () => {
+  const directory = mkdtempSync(join(home, 'staging-'))
+  const places = { address: '127.0.0.1:1', namespace: 'default', uiUrl: '', inventory: good, state: home }
+  const withdraw = announceUp(home, { pid: process.pid, command: 'local', since: '', ...places })
+  const said = async (...words: string[]) =>
+    (await quorateProcess(words, { QUORATE_HOME: home }, directory)).err
+  expect(await said(...inspect, '--local')).toContain(`There is no inventory ${directory}/inventory.yaml`)
+  writeFileSync(join(directory, 'inventory.yaml'), 'clusters: {}\n')
+  for (const words of [
+    [...inspect, '--local'],
+    inspect,
+    ['inventory', 'check'],
+    ['fleet', 'etcd-backup', '--clusters', '*'],
+  ])
+    expect(await said(...words)).toContain(`${directory}/inventory.yaml`)
+  withdraw()
+}, 60_000)

@@ -23,6 +23,7 @@ import {
   stepLooks,
   stepNotes,
   withCluster,
+  reachText,
 } from '../views/run/run.ts'
 import { valueIn } from './fields.ts'
 import { redirect } from './login.ts'
@@ -98,7 +99,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       'time',
       html`<p class="note">
         Started by ${identityText({ ...run, by })}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.
-        <code>${id}</code>
+        <code>${id}</code>${status?.reach && html`<br />${reachText(status.reach)}`}
       </p>`,
     ),
     html`<nav class="pages" aria-label="This run">

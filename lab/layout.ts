@@ -1,5 +1,6 @@
-import { existsSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { EtcdBinaries } from './programs/binaries.ts'
 
 /** The absolute paths of a process lab. */
 export interface LabLayout {
@@ -52,6 +53,16 @@ export function hostLayout(directory: string, host: string): HostLayout {
     etcdLog: join(root, 'var', 'log', 'etcd.log'),
     sshLog: join(root, 'var', 'log', 'ssh.log'),
     authorizedKeys: join(root, 'home', '.ssh', 'authorized_keys'),
+  }
+}
+
+/** Fills the directory `binaries` beside an inventory, from which runs copy programs to the hosts. */
+export function offerBinaries(directory: string, versions: readonly EtcdBinaries[]): void {
+  for (const { version, ...programs } of versions) {
+    const own = join(directory, 'binaries', version)
+    rmSync(own, { recursive: true, force: true })
+    mkdirSync(own, { recursive: true })
+    for (const [name, path] of Object.entries(programs)) if (path) symlinkSync(path, join(own, name))
   }
 }
 

@@ -17,7 +17,7 @@ export interface PortOptions {
   readonly range?: readonly [number, number]
   /** Ports to try first. */
   readonly preferred?: readonly number[] | undefined
-  /** The directory for the locks. All processes have to use the same one. */
+  /** The directory for the locks. All processes of a user have to use the same one. */
   readonly directory?: string
 }
 
@@ -27,7 +27,7 @@ export interface PortOptions {
  */
 export async function allocatePorts(count: number, options: PortOptions = {}): Promise<PortLease> {
   const [first, last] = options.range ?? BELOW_THE_EPHEMERAL_PORTS
-  const directory = options.directory ?? join(tmpdir(), 'quorate-ports')
+  const directory = options.directory ?? join(tmpdir(), `quorate-ports-${process.getuid?.() ?? ''}`)
   mkdirSync(directory, { recursive: true })
   const leased = new Map<number, HeldLock>()
   const release = () => {

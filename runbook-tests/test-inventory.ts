@@ -9,7 +9,10 @@ import { mapValues, type Values } from '../dsl/util/json.ts'
 
 const { hosts, groups, clusters } = inventorySchema.shape
 const host = hosts.unwrap().valueType.pick({ address: true, labels: true, vars: true }).partial()
-const cluster = clusters.unwrap().valueType.pick({ members: true, labels: true, vars: true }).partial()
+const cluster = clusters
+  .unwrap()
+  .valueType.pick({ members: true, spares: true, labels: true, vars: true })
+  .partial()
 
 export const testInventorySchema = z
   .strictObject({
@@ -59,7 +62,10 @@ function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts
   }))
   const named = [
     ...Object.values(all.groups),
-    ...Object.values(all.clusters).map(({ members = {} }) => Object.values(members)),
+    ...Object.values(all.clusters).map(({ members = {}, spares = [] }) => [
+      ...Object.values(members),
+      ...spares,
+    ]),
   ]
   const every: typeof all.hosts = {
     ...Object.fromEntries(named.flat().map((name) => [name, {}])),
@@ -72,8 +78,9 @@ function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts
       vars,
     })),
     groups: all.groups,
-    clusters: mapValues(all.clusters, ({ members = {}, labels = {}, vars = {} }) => ({
+    clusters: mapValues(all.clusters, ({ members = {}, spares = [], labels = {}, vars = {} }) => ({
       members,
+      spares,
       labels,
       vars,
     })),

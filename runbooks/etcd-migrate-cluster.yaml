@@ -21,7 +21,7 @@ inputs:
       type: list,
       pick: host,
       min: 1,
-      description: "The new host of each member, in that order, from the cluster's spares",
+      description: 'The new host of each member, in that order: a spare, or a host that another member leaves',
     }
   ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
   stable: { type: duration, default: 10s, description: How long each moved member must stay healthy before the next }
@@ -48,7 +48,9 @@ checks:
     steps:
       - id: check
         uses: etcd.destination.check
-        with: { matching: true }
+        with:
+          matching: true
+          replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
         else: ${{ turn.member }} cannot move to ${{ turn.host }}
 
 steps:

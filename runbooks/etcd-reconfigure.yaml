@@ -51,7 +51,7 @@ steps:
   - phase: Try the settings on every host
   - if: steps.before.voters == 1
     call: etcd.ask-outage
-    with: { question: Change it now? }
+    with: { question: 'Change it now?' }
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }

@@ -17,7 +17,9 @@ inputs:
     type: string
     default: ''
     pattern: '([A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?)?'
-    description: "The new name. Default: the old one if that member goes first, else (and for static pods) the host's"
+    description: >-
+      The new name. Default: the old one if that member goes first, else the next of a series such as etcd-4. Members
+      that are named after their hosts get the name of the new host
   acknowledgeUnreachable:
     type: string
     pick: host

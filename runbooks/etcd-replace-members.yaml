@@ -11,7 +11,13 @@ description: |
 inputs:
   cluster: { type: cluster, description: The cluster the members belong to }
   members: { type: list, pick: member, min: 1, description: The members to replace }
-  hosts: { type: list, pick: host, min: 1, description: 'The host for each new member, in the same order' }
+  hosts:
+    {
+      type: list,
+      pick: host,
+      min: 1,
+      description: 'The host for each new member, in the same order. It may be one that another member leaves',
+    }
   names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen by the run' }
   acknowledgeUnreachable:
     type: list
@@ -59,7 +65,7 @@ checks:
         with:
           host: ${{ turn.host }}
           model: ${{ steps.before.members.filter(m, m.healthy)[0].name }}
-          replacing: ${{ turn.from == turn.host }}
+          replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
           without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:

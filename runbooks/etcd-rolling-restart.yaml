@@ -40,7 +40,7 @@ steps:
         onFailure: fail
   - if: steps.before.voters == 1
     call: etcd.ask-outage
-    with: { question: Restart it now? }
+    with: { question: 'Restart it now?' }
 
   - phase: Restart one member at a time
   - id: members

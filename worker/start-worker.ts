@@ -48,6 +48,7 @@ import { createStopping } from './stopping.ts'
 import type { Watching } from './monitoring/watching.ts'
 import { workflowTime } from './settings/workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
+import { recordedRuns } from './record/recorded-runs.ts'
 
 /** Temporal does not answer. The message contains the address and says what to do. */
 export class UnreachableError extends Error {
@@ -133,6 +134,7 @@ async function serve(
     kinds,
     loadInventory: async () => learnInventory(await current.load()),
     shared: current,
+    runs: recordedRuns(() => record.archive()),
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })

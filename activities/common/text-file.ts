@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { closeSync, openSync, readSync } from 'node:fs'
 
 interface Encoding {
   readonly name: 'utf8' | 'utf16le' | 'utf16be'
@@ -10,11 +9,27 @@ interface Encoding {
 
 /**
  * Reads a text file in UTF-8, or in UTF-16 as Notepad and PowerShell save it. Removes the byte-order mark.
- * An invalid byte becomes the lone surrogate U+DC00 + byte, so that a parser can report its position.
+ * An invalid byte becomes the lone surrogate U+DC00 + byte, so that a parser can report its position. Reads no more than
+ * `mostBytes`, which by default is enough for a parser of YAML to see that the file is above its limit.
  */
-export const readText = async (path: string): Promise<string> => decoded(await readFile(path))
+export function readTextSync(path: string, mostBytes = 2 ** 20): string {
+  const file = openSync(path, 'r')
+  const chunks: Buffer[] = []
+  try {
+    for (let left = mostBytes; left > 0;) {
+      const chunk = Buffer.allocUnsafe(Math.min(left, 2 ** 16))
+      const size = readSync(file, chunk)
+      if (size === 0) break
+      chunks.push(chunk.subarray(0, size))
+      left -= size
+    }
+  } finally {
+    closeSync(file)
+  }
+  return decoded(Buffer.concat(chunks))
+}
 
-export const readTextSync = (path: string): string => decoded(readFileSync(path))
+export const readText = async (path: string): Promise<string> => readTextSync(path)
 
 export function decoded(bytes: Buffer): string {
   const { name, mark } = encodingOf(bytes)

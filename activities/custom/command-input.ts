@@ -4,6 +4,7 @@ import type { RemoteCommand } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 import type { OwnCommand } from './command.ts'
+import { argvOf, stopOnErrorDoc } from '../../dsl/compile/script-errors.ts'
 
 const line = z.union([
   z
@@ -24,6 +25,7 @@ export const commandInput = {
   run: line.describe(
     'A list with the program and its arguments, or a text with a script for sh. Runs as root if the inventory has ssh.sudo',
   ),
+  stopOnError: z.boolean().optional().describe(stopOnErrorDoc),
   env: z.record(variable, z.string()).optional().describe('Environment variables by name'),
   secrets: z
     .record(variable, reference)
@@ -41,6 +43,18 @@ export const commandInput = {
   ),
 }
 
+/** The inputs of an action that takes a host out of service. */
+export const disruptInput = {
+  cluster: z
+    .string()
+    .optional()
+    .describe('The cluster whose member goes out of service; default: that of the runbook, if it has one'),
+  alone: z
+    .boolean()
+    .default(false)
+    .describe('Allow it even if the member is the only voter, so that the cluster is down meanwhile'),
+}
+
 const commandSchema = z.strictObject(commandInput)
 export type CommandInput = z.output<typeof commandSchema>
 
@@ -53,13 +67,14 @@ export async function prepareCommand(asked: CommandInput): Promise<OwnCommand> {
 /** The environment goes through stdin, because everybody on the host can read the arguments of a process. */
 export async function withVariables({
   run,
+  stopOnError,
   env = {},
   secrets = {},
   stdin = '',
-}: Pick<CommandInput, 'env' | 'secrets' | 'stdin'> & {
+}: Pick<CommandInput, 'stopOnError' | 'env' | 'secrets' | 'stdin'> & {
   readonly run: string | readonly string[]
 }): Promise<RemoteCommand> {
-  const argv = argvOf(run)
+  const argv = argvOf(run, stopOnError)
   const hidden = Object.entries(secrets).map(
     async ([name, source]) => [name, await requireSecret(source, `secret ${name}`)] as const,
   )
@@ -77,6 +92,3 @@ export async function withVariables({
 
 /** `dd` reads exactly so many bytes and leaves the rest of stdin to the command. */
 const withEnvironment = 'eval "$(dd bs=1 count="$1" 2>/dev/null)"; shift; exec "$@"'
-
-const argvOf = (run: string | readonly string[]): readonly string[] =>
-  typeof run === 'string' ? ['sh', '-c', run] : run

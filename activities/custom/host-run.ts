@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
 import { runChanging, runLook, runReading } from './command.ts'
-import { prepareCommand, commandInput } from './command-input.ts'
+import { commandInput, disruptInput, prepareCommand } from './command-input.ts'
 import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
 const longMs = 600_000
@@ -53,14 +53,11 @@ export const hostRunChange = defineAction({
 export const hostRunDisrupt = defineAction({
   name: 'host.run.disrupt',
   title: 'run a command that takes the member out of service',
-  doc: 'Runs a command of your own that takes a host out of service, such as a reboot. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Otherwise it is like host.run.change.',
+  doc: 'Runs a command of your own that takes a host out of service, such as a restart of its container runtime. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Otherwise it is like host.run.change.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z
-      .string()
-      .optional()
-      .describe('The cluster whose member goes out of service; default: that of the runbook, if it has one'),
+    ...disruptInput,
     ...commandInput,
     ...unless,
   }),
@@ -70,7 +67,7 @@ export const hostRunDisrupt = defineAction({
   example: { cluster: 'demo', host: 'host-1', run: ['systemctl', 'restart', 'containerd.service'] },
   timeoutMs: longMs,
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
-  disrupts: ({ cluster, host }) => (cluster ? { cluster, host } : undefined),
+  disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
   probe: async ({ unless: run, ...asked }, context) =>
     run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
   run: async (asked, context) => runChanging(await prepareCommand(asked), context),

@@ -10,6 +10,7 @@ import { clusterNamed } from '../common/look-up.ts'
 import { readText } from '../common/text-file.ts'
 import { turns } from '../common/turns.ts'
 import { canChange, copyOf, isToWrite } from './writable.ts'
+import { despiteAliases } from '../../dsl/inventory/aliases.ts'
 
 export const editedInventory = z.strictObject({
   file: z.string().describe('The inventory file; in a directory, the first file that was changed'),
@@ -100,7 +101,7 @@ async function plannedTexts<Input extends OfCluster>(
   for (const one of texts.filter(({ file }) => writes.includes(file))) {
     const { file, text } = one
     const others = texts.flatMap((other) => (other.file === file ? [] : [other.text]))
-    const result = edit.change(text, input, others)
+    const result = despiteAliases(text, (written) => edit.change(written, input, others))
     if (!result.ok) {
       const why = `${file} cannot be changed: ${result.message}. Correct the file, or note by hand that ${edit.fact(input)}.`
       return { file, why }

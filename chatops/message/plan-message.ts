@@ -3,7 +3,7 @@ import type { Plan } from '../../workflows/contract/plan.ts'
 import type { Choice, Message } from './message.ts'
 import { item, linesOf, text, title } from '../../views/run/lines.ts'
 import { planCommand, planSummary, verdictLines } from '../../views/run/plan.ts'
-import { withCluster } from '../../views/run/run.ts'
+import { withCluster, reachText } from '../../views/run/run.ts'
 
 /** A message with the changes that a run would make. With a `requester`, the message asks this person whether to run it. */
 export function planMessage(plan: Plan, requester?: string): Message {
@@ -12,6 +12,7 @@ export function planMessage(plan: Plan, requester?: string): Message {
     lines: linesOf(
       title(`📋 ${withCluster(plan.title, cluster ?? (plan.lock && lockLabel(plan.lock)))}`),
       text({ kind: 'code', text: planCommand(runbook, given) }),
+      plan.reach && text(reachText(plan.reach)),
       planSummary(plan).map((line) => item(line)),
       (lockedBy !== undefined || verdict.kind === 'refused') && [
         ...verdictLines(plan),

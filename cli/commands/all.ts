@@ -18,7 +18,7 @@ import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
 import { lint } from './lint.ts'
-import { orLocal } from './local.ts'
+import { orLocal, onOwnInventory } from './local.ts'
 import { newCommand } from './new.ts'
 import { plan } from './plan.ts'
 import { policyCommands } from './policy.ts'
@@ -40,7 +40,7 @@ export const commands: readonly Command[] = [
   up,
   orLocal('lists', down),
   worker,
-  serve,
+  onOwnInventory(serve),
   doctor,
   newCommand,
   lint,
@@ -49,12 +49,12 @@ export const commands: readonly Command[] = [
   actions,
   orLocal('starts', plan),
   orLocal('starts', run),
-  link,
+  onOwnInventory(link),
   orLocal('lists', runs),
   orLocal('shows', show),
   orLocal('continues', watch),
-  fleet,
-  schedule,
+  onOwnInventory(fleet),
+  onOwnInventory(schedule),
   schedules,
   unschedule,
   ...decisions.map((command) => orLocal('continues', command)),

@@ -9,7 +9,6 @@ import {
   NotOnRecord,
   UsageError,
 } from '../command.ts'
-import { homeDirectory, readUp } from '../home.ts'
 import {
   flagsFor,
   localEnvironment,
@@ -20,6 +19,7 @@ import {
 } from '../stack/local-place.ts'
 import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
+import { refuseOtherInventory } from '../files/inventory-file.ts'
 
 const localFlags: Command['flags'] = {
   local: { type: 'boolean', help: "use this machine's own Temporal server, worker and record" },
@@ -30,6 +30,15 @@ const localFlags: Command['flags'] = {
   },
 }
 
+/** For a command that starts runs and has no `--local`. */
+export const onOwnInventory = (command: Command): Command => ({
+  ...command,
+  run(invocation) {
+    refuseOtherInventory(invocation.environment)
+    return command.run(invocation)
+  },
+})
+
 /** Gives a command the flag `--local`. A command that names a local run needs no flag. */
 export const orLocal = (purpose: Local['purpose'], command: Command): Command => ({
   ...command,
@@ -37,6 +46,7 @@ export const orLocal = (purpose: Local['purpose'], command: Command): Command =>
   async run(invocation) {
     const { environment } = invocation
     const place = chosenPlace(invocation, command)
+    if (place === undefined && purpose === 'starts') refuseOtherInventory(environment)
     if (place === undefined)
       return command.run(invocation).catch((error: unknown) => {
         throw withLocalRuns(error, environment)
@@ -54,14 +64,8 @@ function chosenPlace(
   command: Command,
 ): LocalPlace | undefined {
   const given = flags.text('inventory')
-  if (flags.on('local')) {
-    const up = readUp(homeDirectory(environment))
-    const running = up?.command === 'local' ? up.inventory : undefined
-    return localPlace(
-      given ?? setting(environment, 'QUORATE_INVENTORY') ?? running ?? 'inventory.yaml',
-      environment,
-    )
-  }
+  if (flags.on('local'))
+    return localPlace(given ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml', environment)
   if (given !== undefined && command.flags['inventory'] === undefined)
     throw new UsageError('--inventory needs --local, because every other worker has its own inventory.')
   const [run] = positionals

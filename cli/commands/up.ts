@@ -15,7 +15,7 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
-import { localEnvironment, localPlace } from '../stack/local-place.ts'
+import { localEnvironment, localPlace, flagsFor } from '../stack/local-place.ts'
 import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
@@ -32,7 +32,7 @@ export const etcdFlag: FlagSpec = {
 
 export const up: Command = {
   name: 'up',
-  usage: '[--etcd 3.5|3.6|3.7] [--clusters N] [--chat] | --inventory FILE',
+  usage: '[--etcd 3.5|3.6|3.7] [--upgrade] [--clusters N] [--chat] | --inventory FILE',
   summary: 'run a lab, Temporal and a worker on this machine, until Ctrl-C',
   details: `Starts three etcd members and a spare host on loopback, a Temporal dev server with its UI, and a worker. Other commands
 find them without settings. Each start begins with a new lab; ended runs and the record stay. All files are in $QUORATE_HOME, else in
@@ -43,6 +43,10 @@ are the servers of \`quorate run --local\`.`,
   flags: {
     inventory: { type: 'string', value: 'FILE', help: 'work on the hosts of this inventory, without a lab' },
     etcd: etcdFlag,
+    upgrade: {
+      type: 'boolean',
+      help: 'also fetch the next minor version of etcd, to try etcd-rolling-upgrade',
+    },
     chat: {
       type: 'boolean',
       help: 'also start a Matrix server with the bot, ada and grace; needs Python 3 with pip',
@@ -59,6 +63,7 @@ are the servers of \`quorate run --local\`.`,
     const home = homeDirectory(environment)
     const running = readUp(home)
     const place = placeAsked(invocation, running)
+    if (place !== undefined && running?.state !== place.directory) return keepLocal(place, invocation)
     if (running !== undefined) {
       if (flags.on('json')) terminal.out(JSON.stringify({ ...running, alreadyUp: true }))
       else
@@ -67,8 +72,12 @@ are the servers of \`quorate run --local\`.`,
         )
       return exitCodes.done
     }
-    if (place !== undefined) return keepLocal(place, invocation)
     const minor = etcdMinor(flags.text('etcd'))
+    const upgrade = flags.on('upgrade') ? MINORS[MINORS.indexOf(minor) + 1] : undefined
+    if (flags.on('upgrade') && upgrade === undefined)
+      throw new UsageError(
+        `The lab has no version of etcd after ${minor}. Choose an earlier one with --etcd.`,
+      )
     const clusters = clusterCount(flags.text('clusters'))
     if (flags.on('chat') && setting(environment, 'QUORATE_POLICY') !== undefined)
       throw new UsageError(
@@ -83,6 +92,7 @@ are the servers of \`quorate run --local\`.`,
       const stack = await startStack({
         directory,
         etcd: minor,
+        upgrade,
         clusters,
         keepsRuns: true,
         environment: { ...environment, ...(chatSettings && { QUORATE_POLICY: chatSettings.QUORATE_POLICY }) },
@@ -114,11 +124,11 @@ are the servers of \`quorate run --local\`.`,
 function placeAsked({ flags, environment }: Invocation, running: Up | undefined): LocalPlace | undefined {
   const file = flags.text('inventory')
   const place = file === undefined ? undefined : localPlace(file, environment)
-  const ofLab = ['etcd', 'clusters', 'chat'].find((name) => flags.on(name))
+  const ofLab = ['etcd', 'upgrade', 'clusters', 'chat'].find((name) => flags.on(name))
   if (place !== undefined && ofLab !== undefined)
     throw new UsageError(`--${ofLab} is for a lab, and --inventory starts none.`)
-  // Commands that are meant for a lab must not reach real hosts, nor the reverse.
-  if (running !== undefined && (running.command === 'local' ? running.state : undefined) !== place?.directory)
+  // Commands that are meant for a lab must not reach real hosts.
+  if (running?.command === 'local' && place === undefined)
     throw new UsageError(
       `Process ${running.pid} is up with the inventory ${running.inventory}. End it with \`quorate down\`, or set QUORATE_HOME to another directory.`,
     )
@@ -213,6 +223,7 @@ export async function keepUp({ stack, command, chat, invocation, signal }: Keepi
   const { announcement } = await import('../stack/servers.ts')
   const inventory = await loadInventory(stack.lab.inventory)
   const up: Up = {
+    ...(stack.upgradeVersion !== undefined && { upgrade: stack.upgradeVersion }),
     ...announcement(command, stack, stack.lab.inventory, invocation.environment),
     etcd: stack.etcdVersion,
     consoleLogin: stack.consoleLogin,
@@ -228,12 +239,14 @@ async function announceUntil(
   up: Up,
   { terminal, environment, flags }: Invocation,
 ): Promise<void> {
-  const removeFile = announceUp(homeDirectory(environment), up)
+  // Commands without --local stay with the first `quorate up`.
+  const isSecond = readUp(homeDirectory(environment)) !== undefined && up.command === 'local'
+  const removeFile = isSecond ? () => undefined : announceUp(homeDirectory(environment), up)
   try {
     terminal.out(
       flags.on('json')
         ? JSON.stringify(up)
-        : `${tryNext(environment, up)}\n\nCtrl-C (or \`quorate down\`) ends it.`,
+        : `${tryNext(environment, up)}\n\nCtrl-C (or \`quorate down${isSecond ? ` ${flagsFor(up)}` : ''}\`) ends it.`,
     )
     // The listener does not keep this process alive, but the stack does.
     if (!signal.aborted) await once(signal, 'abort')
@@ -250,7 +263,20 @@ function nextMove({ clusters }: Inventory, cluster: string): NonNullable<Up['nex
 
 function tryNext(
   environment: NodeJS.ProcessEnv,
-  { etcd, uiUrl, address, namespace, inventory, state, next, others = [], recordUrl, consoleLogin, chat }: Up,
+  {
+    etcd,
+    upgrade,
+    uiUrl,
+    address,
+    namespace,
+    inventory,
+    state,
+    next,
+    others = [],
+    recordUrl,
+    consoleLogin,
+    chat,
+  }: Up,
 ): string {
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
@@ -266,17 +292,16 @@ function tryNext(
 
 ${places}
 
-Try this in another terminal, without TEMPORAL_ADDRESS or with --local:
+Try this in another terminal:
 
-${exported}  quorate inventory check
-  quorate run etcd-inspect --cluster CLUSTER`
+${exported}  quorate run etcd-inspect --cluster CLUSTER ${flagsFor({ inventory })}`
   return `Running: the cluster ${next.cluster} with three etcd ${etcd ?? ''} members${more}, Temporal and a worker. ${next.to} is a free host.
 
 ${places}
 ${chat === undefined ? '' : chatLines(chat)}
 Try this in another terminal:
 
-${exported}  quorate run etcd-migrate-node --cluster ${next.cluster} --input member=${next.member} --input to=${next.to}
+${exported}  quorate run etcd-migrate-node --cluster ${next.cluster} --input member=${next.member} --input to=${next.to}${upgrade === undefined ? '' : `\n  quorate run etcd-rolling-upgrade --cluster ${next.cluster} --input version=${upgrade}`}
   quorate runs
   quorate inventory check${chat === undefined ? '' : '\n  quorate chatops talk status\n  quorate chatops talk --as grace'}
 

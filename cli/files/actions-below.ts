@@ -2,6 +2,7 @@ import { delimiter, dirname, resolve } from 'node:path'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import { actionDirectories } from '../action-specs.ts'
 import { filesIn } from './files-in.ts'
+import { hasTopKey } from '../../dsl/yaml/top-keys.ts'
 
 /** The environment with the actions in these directories and below them, which the runbooks beside them use. */
 export function withActionsBelow(
@@ -9,7 +10,7 @@ export function withActionsBelow(
   environment: NodeJS.ProcessEnv,
 ): NodeJS.ProcessEnv {
   const files = paths.flatMap((path) => filesIn(path, /\.ya?ml$/i) ?? [])
-  const found = files.filter((file) => /^action *:/m.test(readTextSync(file))).map((file) => dirname(file))
+  const found = files.filter((file) => hasTopKey(readTextSync(file), 'action')).map((file) => dirname(file))
   if (found.length === 0) return environment
   const directories = new Set([...actionDirectories(environment), ...found].map((one) => resolve(one)))
   return { ...environment, QUORATE_ACTIONS: [...directories].join(delimiter) }

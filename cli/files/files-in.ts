@@ -2,6 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import { UsageError } from '../command.ts'
+import { topKeys } from '../../dsl/yaml/top-keys.ts'
 
 /**
  * Returns the files in a directory and below it whose names match, sorted by name. Undefined if the path is a file.
@@ -17,8 +18,15 @@ export function filesIn(path: string, pattern: RegExp): readonly string[] | unde
 /** The folders of a project have the files of other programs too. Ours have their version, tests or roles. */
 function isOurs(file: string): boolean {
   const text = readTextSync(file)
-  const marks = /^\W?(?:runbook|part|action|kind|inventory)\W? *: *\W?1\b|^roles: *(?:\{|\r?\n +\w)/m
-  return marks.test(text) || (/^tests *:/m.test(text) && /\bexpect\b/.test(text))
+  const keys = topKeys(text)
+  const hasVersion = ['runbook', 'part', 'action', 'kind', 'inventory'].some((key) =>
+    /^\W?1\b/.test(keys.get(key) ?? ''),
+  )
+  return (
+    hasVersion ||
+    (keys.has('roles') && /roles: *(?:\{|\r?\n +\w)/.test(text)) ||
+    (keys.has('tests') && /\bexpect\b/.test(text))
+  )
 }
 
 /** Hidden directories and `node_modules` belong to other programs. Links to directories could form a circle. */

@@ -11,6 +11,7 @@ import { type FileKind, kindOf } from './file-kind.ts'
 import { isInInventory, lintInventories } from './lint-inventories.ts'
 import { type CompileFiles, filesCompiler } from './runbook-files.ts'
 import { loadTests } from './test-files.ts'
+import { readChannelFile } from '../../worker/notifications/channels.ts'
 
 export interface Linted {
   readonly problems: readonly Problem[]
@@ -39,11 +40,18 @@ export async function lintFiles(
     kind: (path, text) => readOwnKind(path, text, catalogue),
     policy: readPolicy,
     alerts: readAlertRules,
+    channels: readChannelFile,
   }
   const settings = files.flatMap(({ path, text, kind }): readonly Linted[] => {
     const read = readers[kind]?.(path, text)
     if (read === undefined) return []
-    return [{ problems: read.ok ? [] : read.problems, warnings: [], texts: new Map([[path, text]]) }]
+    return [
+      {
+        problems: read.ok ? [] : read.problems,
+        warnings: (read.ok && read.warnings) || [],
+        texts: new Map([[path, text]]),
+      },
+    ]
   })
   const pathsOf = (wanted: FileKind) => files.flatMap(({ path, kind }) => (kind === wanted ? [path] : []))
   const compile = filesCompiler(environment)

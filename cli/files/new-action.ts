@@ -21,8 +21,10 @@ outputs:
 
 # A script for sh gets each input as a variable. Every program also gets all inputs as JSON on its standard input. It
 # prints the outputs as JSON.
+stopOnError: true
 run: |
-  df -P -- "$INPUT_PATH" | awk 'NR == 2 { print "{\\"percent\\": " int($5) "}" }'
+  disk=$(df -P -- "$INPUT_PATH")
+  echo "$disk" | awk 'NR == 2 { print "{\\"percent\\": " int($5) "}" }'
 `
 
 /** Returns a runbook that uses the action. */

@@ -59,8 +59,9 @@ outputs: # also "leader" (boolean) and "version", if the system has them
   why: { description: Why it is not healthy }
 
 # A unit can run and not serve, so ask the system itself here too.
+stopOnError: true
 run: |
-  state=$(systemctl show --value --property ActiveState ${name}.service) || exit 1
+  state=$(systemctl show --value --property ActiveState ${name}.service)
   case $state in
     active) echo '{"healthy": true, "down": false, "why": ""}' ;;
     inactive | failed) echo '{"healthy": false, "down": true, "why": "${name}.service does not run"}' ;;
@@ -83,6 +84,7 @@ outputs:
   why: { description: Why not }
 
 # The guard counts the healthy members itself. Refuse here for what only the system knows, such as the last copy of data.
+stopOnError: true
 run: |
   echo '{"spare": true, "why": ""}'
 `

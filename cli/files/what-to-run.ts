@@ -35,7 +35,7 @@ export async function readRunRequest(invocation: Invocation): Promise<WhatToRun>
 async function planIn(file: string): Promise<PlanFile> {
   const { readPlan } = await import('../../client/plan-file.ts')
   try {
-    return readPlan(readTextSync(file), file)
+    return readPlan(readTextSync(file, 2 ** 26), file)
   } catch (error) {
     if (error instanceof Error && 'code' in error)
       throw new UsageError(`${file} cannot be read: ${error.message}.`, { cause: error })

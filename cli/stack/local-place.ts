@@ -56,7 +56,8 @@ export const noteOpen = (place: LocalPlace, id: string, request: string): void =
 export const noteEnded = (place: LocalPlace, id: string): void => writeFileSync(noteOf(place, id), '')
 
 /** The flags with which a command reaches a place from any directory. */
-export const flagsFor = ({ inventory }: LocalPlace): string => `--local --inventory ${argvText([inventory])}`
+export const flagsFor = ({ inventory }: Pick<LocalPlace, 'inventory'>): string =>
+  `--local --inventory ${argvText([inventory])}`
 
 /** The settings of a company's installation, which may be as dead as the cluster. */
 const ofInstallation =

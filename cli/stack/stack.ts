@@ -1,11 +1,14 @@
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { allOrFirstError } from '../../lab/lab-host.ts'
 import { createStackLab, type LabKind, type StackLab } from './lab.ts'
 import { interruptible } from '../interrupt.ts'
 import { type Servers, startServers } from './servers.ts'
+import { offerBinaries } from '../../lab/layout.ts'
 
 export interface StackOptions {
+  /** A later version that the worker gets. */
+  readonly upgrade?: EtcdMinor | undefined
   /** Contains all files of the stack. Two stacks cannot share it. */
   readonly directory: string
   readonly etcd: EtcdMinor
@@ -24,6 +27,7 @@ export interface StackOptions {
 export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
   readonly lab: StackLab
   readonly etcdVersion: string
+  readonly upgradeVersion: string | undefined
   /** The link that logs in to the console. */
   readonly consoleLogin: string
 }
@@ -35,6 +39,7 @@ export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
 export async function startStack({
   directory,
   etcd,
+  upgrade,
   clusters = 1,
   kind = 'plain',
   keepsRuns = false,
@@ -45,6 +50,7 @@ export async function startStack({
   const finder = createBinaryFinder({ onProgress: say })
   const [programs, binary] = await interruptible(Promise.all([finder.etcd(etcd), finder.temporal()]), signal)
   const { version } = programs
+  const later = upgrade && (await interruptible(finder.etcd(upgrade), signal))
   const lab = await createStackLab({
     kind,
     say,
@@ -66,6 +72,7 @@ export async function startStack({
     // Waits for both even after an error or Ctrl-C, so that `stop` finds everything that was started.
     await allOrFirstError([starting, startedOrAborted(lab.start(), lab, signal)])
     const servers = await starting
+    if (later) offerBinaries(dirname(lab.inventory), [programs, later])
     // The lab ends with its worker, so no member has to come back first.
     const settings = { QUORATE_STOP_WAIT: '0s', ...environment }
     const consoleLogin = await servers.startWorker({
@@ -73,7 +80,7 @@ export async function startStack({
       environment: settings,
       signal,
     })
-    return { ...servers, lab, etcdVersion: version, consoleLogin, stop }
+    return { ...servers, lab, etcdVersion: version, upgradeVersion: later?.version, consoleLogin, stop }
   } catch (error) {
     await stop()
     throw error

@@ -1,7 +1,7 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
-import { lacksWorker, renderView, stepLine } from './view.ts'
+import { lacksWorker, reachLines, renderView, stepLine } from './view.ts'
 import type { ViewOptions } from './view-options.ts'
 
 /**
@@ -26,6 +26,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     const headed = new Set([...loops.values()].flat())
     return [
       ...(isNew('head') ? [head] : []),
+      ...(run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
       ...steps
         .filter(
           (step) => !(step.status === 'running' && headed.has(step)) && isNew(stateOf(step, options.now)),
@@ -80,7 +81,9 @@ function byTime(left: StepView, right: StepView): number {
 }
 
 function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
-  return status === undefined ? {} : { status: { ...status, view: { ...status.view, steps: [] } } }
+  if (status === undefined) return {}
+  const { reach: _shownOnce, ...rest } = status
+  return { status: { ...rest, view: { ...status.view, steps: [] } } }
 }
 
 /** Returns a key for the state of a step, or `-` for a state without a line. */

@@ -11,7 +11,14 @@ import type { ViewOptions } from './view-options.ts'
 import { outputLines } from './view-outputs.ts'
 import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
-import { stateWords, phaseLooks, situationLines, stepLooks, stepNotes } from '../../views/run/run.ts'
+import {
+  stateWords,
+  phaseLooks,
+  situationLines,
+  stepLooks,
+  stepNotes,
+  reachText,
+} from '../../views/run/run.ts'
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
 
@@ -75,12 +82,21 @@ function headLines(
             colour,
           ),
         ]),
+    ...(isBrief ? [] : reachLines(run, { columns, colour })),
   ]
 }
 
+export const reachLines = (
+  { status }: RunSnapshot,
+  { columns, colour }: Pick<ViewOptions, 'columns' | 'colour'>,
+): readonly string[] =>
+  status?.reach
+    ? wrapped(plainLine(reachText(status.reach)), columns).map((line) => styled(line, 'dim', colour))
+    : []
+
 /** A warning stays until the run ends, and is in its result. */
 function situationView({ id, open, status, ending }: RunSnapshot, options: ViewOptions): readonly string[] {
-  const ended = { view: { overrides: (ending?.phase === 'done' && ending.result.overrides) || [] } }
+  const ended = { view: ending?.phase === 'done' ? { ...ending.result, phase: ending.phase } : {} }
   const lines = writeLines(situationLines(status ?? ended, open), options)
   return lines.length === 0
     ? []

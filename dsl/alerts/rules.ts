@@ -7,6 +7,8 @@ import type { Checked } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { sortProblems } from '../yaml/source.ts'
 import { type AlertTarget, isOfEtcd } from './alert.ts'
+import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { literalWarnings } from '../yaml/rewritten-values.ts'
 
 export type AlertLabels = Readonly<Record<string, string>>
 
@@ -83,7 +85,21 @@ export function readAlertRules(file: string, text: string): Checked<AlertRules> 
   const yaml = readYaml(file, text)
   if (!yaml.ok) return yaml
   const shaped = checkShape(yaml.value.source, yaml.value.root, alertRulesSchema, 'the rules for alerts')
-  return shaped.ok ? shaped : { ok: false, problems: sortProblems(shaped.problems) }
+  if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
+  const { source, root } = yaml.value
+  const valuesIn = (map: YamlNode | undefined) => entriesOf(map).map(({ value }) => value)
+  const matches = itemsOf(childOf(root, 'rules')).flatMap((one) => valuesIn(childOf(one, 'match')))
+  const selectors = valuesIn(childOf(root, 'selectors')).flatMap(valuesIn)
+  const warnings = [
+    ...literalWarnings(
+      source,
+      matches,
+      /\.[*+?]|[|^$\\]|^["']?[=!]?~|\[\w-\w/,
+      'Only "*" is special here: write etcd* for etcd.*, and one rule for each alternative.',
+    ),
+    ...literalWarnings(source, selectors, /[*|^$\\]|\.[+?]|^["']?[=!]?~/, 'A selector takes exact values.'),
+  ]
+  return { ...shaped, ...(warnings.length > 0 && { warnings }) }
 }
 
 export type AlertRoute =

@@ -56,7 +56,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     type,
     description,
     required: source.required ?? defaultNode === undefined,
-    ...(pattern !== undefined && { pattern }),
+    ...(pattern !== undefined && patternProblem(pattern) === undefined && { pattern }),
     ...bound(compiler, node, type, 'min'),
     ...bound(compiler, node, type, 'max'),
     ...(values !== undefined && { values }),

@@ -45,7 +45,13 @@ export function setBody(context: CompileContext): StepBody {
 /** Reports a variable that changes its type. */
 function checkSameType({ compiler, scope }: CompileContext, key: string, node: YamlNode, type: Type): void {
   const before = own(scope.vars, key)
-  if (before === undefined || before.kind === 'dyn' || type.kind === 'dyn' || sameType(before, type)) return
+  if (before === undefined || agree(before, type)) return
   const message = `vars.${key} is already ${typeText(before)} and cannot become ${typeText(type)}.`
   complain(compiler, node.range, { code: 'EXPRESSION_TYPE', message, hint: 'Use another name.' })
 }
+
+/** An empty list or map has elements of any type, so it can be the first value of a variable. */
+const agree = (a: Type, b: Type): boolean =>
+  a.kind === 'dyn' ||
+  b.kind === 'dyn' ||
+  ('of' in a && b.kind === a.kind ? agree(a.of, b.of) : sameType(a, b))

@@ -11,7 +11,7 @@ import { forEachBody, repeatBody } from './compile-loop.ts'
 import { assertBody, groupBody, setBody } from './compile-plain.ts'
 import { compileDuration, waitBody } from './compile-wait.ts'
 import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
-import { warnOfOnFailure } from './no-effect.ts'
+import { warnOfOnFailure, warnOfScript } from './no-effect.ts'
 import { warnOfRejection } from './rejections.ts'
 import { parseDuration } from '../util/duration.ts'
 import type { Step } from '../program/program.ts'
@@ -117,6 +117,7 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
   }
   const step = body.fields && withAdvance(context, { ...common, ...body.fields })
   if (step !== undefined) warnOfRejection(context, step)
+  if (step !== undefined) warnOfScript(context, node, step)
   return { step, scope: scopeAfter(context, body.scope, read.kind), changes }
 }
 

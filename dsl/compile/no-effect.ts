@@ -4,6 +4,8 @@ import type { Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { problemAt, type Range } from '../yaml/source.ts'
 import { entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+import { scriptWarnings } from './script-errors.ts'
+import type { Step } from '../program/program.ts'
 
 /** Warns of what is valid, but does not do what its author expects. */
 
@@ -18,6 +20,12 @@ export function warnOfOnFailure(context: ScopeContext, node: YamlNode, kind: Ste
   if (!['steps', 'forEach', 'parallel'].includes(kind) || entryOf(node, 'rescue') !== undefined) return
   const message = 'This "onFailure" is not for the steps inside, only for an error in its own "if" or list.'
   warn(context, entry.keyRange, message, 'Put it on those steps or on their phase, or use "rescue".')
+}
+
+export function warnOfScript({ compiler }: ScopeContext, node: YamlNode, step: Step): void {
+  if (step.kind !== 'uses' && step.kind !== 'gate') return
+  if ((step.kind === 'uses' ? step.uses : step.gate).startsWith('host.run.') && !('stopOnError' in step.with))
+    compiler.shared.warnings.push(...scriptWarnings(compiler.source, entryOf(node, 'with')?.value))
 }
 
 export function warnOfHas(context: ScopeContext, source: string, range: Range): void {

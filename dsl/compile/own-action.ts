@@ -8,6 +8,7 @@ import type { Checked, Problem } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt, sortProblems } from '../yaml/source.ts'
 import { nodeAt, type Path } from '../yaml/yaml-node.ts'
+import { argvOf, scriptWarnings, stopOnErrorDoc } from './script-errors.ts'
 
 /** An activity that other workers of the same Temporal namespace serve. */
 export interface ElsewhereActivity {
@@ -93,6 +94,7 @@ export const ownActionSchema = z.strictObject({
     .describe(
       'The program: a list with its arguments, or a text with a script for sh. It gets the inputs as JSON on its standard input, and simple ones as variables too: maxLag as $INPUT_MAXLAG.',
     ),
+  stopOnError: z.boolean().describe(`${stopOnErrorDoc}.`).optional(),
   timeout: z.string().describe('The program is ended after this time. Default: 10m.').default('10m'),
 })
 
@@ -110,7 +112,9 @@ export function readOwnAction(file: string, text: string): Checked<OwnAction> {
     problems.push(problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', message }))
   }
   const action = actionFrom(file, shaped.value, complain)
-  return problems.length > 0 ? { ok: false, problems: sortProblems(problems) } : { ok: true, value: action }
+  if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
+  const warnings = shaped.value.stopOnError === undefined ? scriptWarnings(source, root) : []
+  return { ok: true, value: action, ...(warnings.length > 0 && { warnings }) }
 }
 
 type Complain = (path: Path, message: string) => void
@@ -142,7 +146,7 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): O
   return {
     file,
     on,
-    run: run ?? [],
+    run: asked.stopOnError === true ? argvOf(run ?? [], true) : (run ?? []),
     ...(harm && { harm }),
     secrets: Object.keys(inputs).filter((key) => inputs[key]?.secret === true),
     spec: {

@@ -32,6 +32,10 @@ const installedPrograms = ({ binDir = '/usr/local/bin', versionsDir }: EtcdSourc
   ...(versionsDir !== undefined && { versionsDir }),
 })
 
+/** `/usr/local/lib/quorate-etcd` for programs in `/usr/local/bin`. */
+export const versionsDirOf = ({ versionsDir, binDir }: Pick<EtcdLayout, 'versionsDir' | 'binDir'>): string =>
+  versionsDir ?? binDir.replace(/\/[^/]+\/*$/, '/lib/quorate-etcd')
+
 /** A host with static pods has no programs of its own, so a run brings them. */
 function broughtPrograms(source: InventorySource, host: string) {
   const versionsDir = `${workDirOf(source, host)}/etcd`

@@ -5,9 +5,13 @@ import { blockYaml, flowYaml } from '../yaml/write-yaml.ts'
 import { entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 import { withoutEntry } from './change-members.ts'
 import { applyEdits, type TextEdit, type Edited, rootOf, unsafeLayout } from './inventory-edit.ts'
+import { despiteAliases } from './aliases.ts'
 
 /** Edits the text of an inventory until it has the given content. What does not differ stays as it is written. */
-export function withContent(text: string, content: Values): Edited {
+export const withContent = (text: string, content: Values): Edited =>
+  despiteAliases(text, (written) => editedTo(written, content))
+
+function editedTo(text: string, content: Values): Edited {
   const root = rootOf(text)
   if ('ok' in root) return root
   const edited = applyEdits(text, editsTo(text, root, content))

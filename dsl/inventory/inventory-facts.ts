@@ -9,12 +9,18 @@ import type { Cluster, Host, Inventory } from './inventory.ts'
 type Labels = Readonly<Record<string, string>>
 
 type HostFacts = { readonly address?: string; readonly labels: Labels; readonly vars: Values }
-type ClusterFacts = { readonly members: Labels; readonly labels: Labels; readonly vars: Values }
+type ClusterFacts = {
+  readonly members: Labels
+  readonly spares: readonly string[]
+  readonly labels: Labels
+  readonly vars: Values
+}
 
 export const hostFacts = ({ address, labels = {}, vars = {} }: Host): HostFacts => ({ address, labels, vars })
 
-export const clusterFacts = ({ members, labels = {}, vars = {} }: Cluster): ClusterFacts => ({
+export const clusterFacts = ({ members, spares, labels = {}, vars = {} }: Cluster): ClusterFacts => ({
   members,
+  spares,
   labels,
   vars,
 })
@@ -41,7 +47,12 @@ export const inventoryType = objectType('inventory', {
   groups: { kind: 'map', of: { kind: 'list', of: text } },
   clusters: {
     kind: 'map',
-    of: objectType('inventory.cluster', { members: texts, labels: texts, vars: values }),
+    of: objectType('inventory.cluster', {
+      members: texts,
+      spares: { kind: 'list', of: { kind: 'string' } },
+      labels: texts,
+      vars: values,
+    }),
   },
 })
 

@@ -176,7 +176,17 @@ function clusterFrom(
   const layouts = (runsEtcd(cluster) ? hostsIn(cluster) : []).map(
     (host) => [host, etcdLayout(source, cluster, host)] as const,
   )
-  const { labels, vars, kind, tls, auth, binaries, backup, probe, after } = cluster
+  const {
+    labels,
+    vars,
+    kind,
+    tls,
+    auth,
+    binaries = runsEtcd(cluster) ? 'binaries' : undefined,
+    backup,
+    probe,
+    after,
+  } = cluster
   const bandwidth = parseBytes(cluster.bandwidth ?? '')
   return {
     name,

@@ -149,7 +149,9 @@ const etcd = z.strictObject({
     )
     .optional(),
   versionsDir: absolute
-    .describe('A directory with one subdirectory for each version of etcd. binDir is then a link to one.')
+    .describe(
+      'Where an upgrade puts each version of etcd. binDir, or each program in it, becomes a link to one. Default: lib/quorate-etcd beside binDir.',
+    )
     .optional(),
   service: service.optional(),
   config: z
@@ -266,7 +268,9 @@ export const inventorySchema = z.strictObject({
           .default([]),
         tls: tls.describe('The certificates for connections to members.').optional(),
         auth: auth.describe("A user in etcd's access control.").optional(),
-        binaries: file('Directory with one subdirectory of programs for each version of etcd').optional(),
+        binaries: file(
+          'Directory with one subdirectory of programs for each version of etcd; default: binaries',
+        ).optional(),
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         bandwidth: z
           .string(bandwidthRule)

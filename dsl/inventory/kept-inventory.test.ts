@@ -15,7 +15,7 @@ const facts: InventoryFacts = {
     db: { address: '10.0.0.3', labels: { role: 'db', zone: 'a' }, vars: {} },
   },
   groups: { web: ['w1', 'w2'], all: ['db', 'w1', 'w2'] },
-  clusters: { demo: { members: { m1: 'db' }, labels: {}, vars: { owner: 'ada' } } },
+  clusters: { demo: { members: { m1: 'db' }, spares: [], labels: {}, vars: { owner: 'ada' } } },
 }
 
 const inputs = { host: 'w1', web: ['w2'], of: 'demo' }

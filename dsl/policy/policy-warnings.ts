@@ -5,7 +5,14 @@ export function policyWarnings(policy: Policy | undefined): readonly string[] {
   if (policy === undefined) return []
   const { signers = {}, unsigned, requesterApproves, chat, allow, emergency } = policy
   const hasPersonalKey = Object.values(signers).some(({ people }) => people !== undefined)
+  const odd = Object.values(policy.roles)
+    .flat()
+    .filter((name) => /[,;“”„‘]/.test(name))
   return [
+    ...odd.map(
+      (name) =>
+        `WARNING: the policy names one person ${JSON.stringify(name)}. Write several people as [ada, grace].`,
+    ),
     ...((chat ?? allow) !== undefined && unsigned === 'refuse' && !hasPersonalKey
       ? [
           'WARNING: by this policy only the chat bot can decide. While it is down, nobody can retry or approve. Set `unsigned: accept`, or add personal keys with `people` (`quorate key`).',

@@ -17,7 +17,8 @@ import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt, sortProblems, type Source } from '../yaml/source.ts'
-import { nodeAt, type YamlNode } from '../yaml/yaml-node.ts'
+import { nodeAt, type YamlNode, childOf, entriesOf, itemsOf } from '../yaml/yaml-node.ts'
+import { literalWarnings } from '../yaml/rewritten-values.ts'
 
 /** Defines who may start runs and decide. It is separate from runbooks, so that teams of any size can use the same runbook. */
 export interface Policy {
@@ -177,7 +178,14 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
     ),
   ]
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
-  return { ok: true, value: policy }
+  const people = entriesOf(childOf(root, 'roles')).flatMap(({ value }) => itemsOf(value))
+  const warnings = literalWarnings(
+    source,
+    people,
+    /^[^"'].*[\s,;]|[,;]/,
+    'It is the name of one person. Write several as [ada, grace], or put a name with spaces in quotes.',
+  )
+  return { ok: true, value: policy, ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Fills in the defaults. */

@@ -30,3 +30,15 @@ export const authorityHint = (code: string): string =>
   /^(UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|(DEPTH_ZERO_)?SELF_SIGNED)/.test(code)
     ? '; name a private authority in NODE_EXTRA_CA_CERTS'
     : ''
+
+/** Formats rows as a table. Two spaces separate the columns. */
+export function alignedLines(rows: readonly (readonly string[])[]): string[] {
+  const widths =
+    rows[0]?.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0)) ?? []
+  return rows.map((row) =>
+    row
+      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  )
+}

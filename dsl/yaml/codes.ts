@@ -16,7 +16,7 @@ export const codes = {
   FORBIDDEN_KEY:
     'The keys `__proto__`, `constructor` and `prototype` are not allowed, because they have a special meaning in JavaScript.',
   ALIAS:
-    'YAML aliases (`*name`) and merge keys (`<<`) are not allowed. They can expand a small file without limit, and they hide what a step does. Write the value out.',
+    'An alias (`*name`) needs its anchor (`&name`) above it, and a merge key (`<<`) takes maps. Aliases may add at most 256 KiB to a file.',
   TAG: 'YAML tags (`!name`) are not allowed. Quote a value that should be a string.',
   NUMBER:
     'JSON cannot represent the number exactly: it is infinite, not a number, or an integer beyond 2^53. Quote it if it should be a string.',
@@ -32,6 +32,10 @@ export const codes = {
     'Warning: this does not do what it seems to. `onFailure` on a group or loop is not for the steps in it, and `has` is true for a field that is null.',
   REJECTION:
     'Warning: neither `rescue` nor `onFailure: continue` applies when a person rejects an `approve` or `manual` step. For optional steps, use `ask` with `type: boolean`, and read its `answer` in their `if`. For optional manual work, use `skippable: true`.',
+  SCRIPT_ERRORS:
+    'Warning: a script of several commands continues after one that fails, so its step can succeed although the work was not done. Choose with `stopOnError: true` or `false` beside `run`.',
+  LITERAL:
+    'Warning: this is compared as it is written, but looks like several names or a regular expression. Separate the items of a list with commas. In the `match` of an alert rule only `*` is special; write one rule for each alternative.',
   NO_UNIT:
     'Warning: a duration is written as a plain number, which counts as milliseconds. Add the unit: 10s or 10ms. Plain numbers are meant for programs that send JSON.',
   STEP_KIND:

@@ -18,7 +18,7 @@ function tooBig(source: Source): Problem | undefined {
   if (source.text.length * 3 <= maxBytes) return undefined
   const bytes = utf8Length(source.text)
   if (bytes <= maxBytes) return undefined
-  const message = `The file has ${bytes} bytes; the limit is ${maxBytes} (256 KiB).`
+  const message = `The file is larger than the limit of ${maxBytes} bytes (256 KiB).`
   return problemAt(source, { start: 0, end: 1 }, { code: 'FILE_TOO_BIG', message })
 }
 

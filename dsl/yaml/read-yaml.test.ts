@@ -31,9 +31,10 @@ test.each([
   ['a duplicate key in an inner map', 'a:\n  b: { c: 1, c: 2 }', ['DUPLICATE_KEY 2:14']],
   ['__proto__', 'a: { __proto__: { x: 1 } }', ['FORBIDDEN_KEY 1:6']],
   ['constructor and prototype', 'constructor: 1\nprototype: 2', ['FORBIDDEN_KEY 1:1', 'FORBIDDEN_KEY 2:1']],
-  ['an alias', 'a: &x 1\nb: *x', ['ALIAS 2:4']],
+  ['an alias of itself', 'a: &x [*x]', ['ALIAS 1:8']],
+  ['aliases that add too much', `a: &x ${'x'.repeat(200_000)}\nb: [*x, *x]`, ['ALIAS 2:9']],
   ['an alias without an anchor', 'b: *x', ['ALIAS 1:4']],
-  ['a merge', 'a: 1\n<<: { b: 1 }', ['ALIAS 2:1']],
+  ['a merge of a number', 'a: 1\n<<: 1', ['ALIAS 2:1']],
   ['a custom tag', 'a: !include other.yaml', ['TAG 1:13']],
   ['a tag of YAML', 'a: !!str 1', ['TAG 1:10']],
   ['a list as a key', '? [a]\n: b', ['KEY_NOT_TEXT 1:3']],
@@ -80,9 +81,9 @@ test('positions are correct with Windows line ends', () => {
   expect(placeAt(source, 4)).toEqual({ line: 2, column: 2 })
 })
 
-test('the size of a file is given in bytes', () => {
-  const read = readYaml('f', 'é'.repeat(300_000))
-  expect(read).toMatchObject({ problems: [{ message: expect.stringContaining('600000 bytes') }] })
+test('the size of a file is counted in bytes', () => {
+  const read = readYaml('f', 'é'.repeat(150_000))
+  expect(read).toMatchObject({ problems: [{ message: expect.stringContaining('262144 bytes') }] })
 })
 
 /** Random texts of tokens that have a meaning in YAML. */
@@ -141,4 +142,17 @@ test('reading never throws, and returns plain JSON or problems with positions in
     }),
     { numRuns: 500 },
   )
+})
+
+test.each([
+  ['a: &x [1]\nb: *x', { a: [1], b: [1] }],
+  [
+    'a: &x { p: 1, q: 1 }\nb: { q: 2, <<: [*x, { p: 3, r: 3 }] }',
+    { a: { p: 1, q: 1 }, b: { p: 1, q: 2, r: 3 } },
+  ],
+  ["'<<': 1", { '<<': 1 }],
+  ['---\na: 1\n---\n# the end\n', { a: 1 }],
+])('%j is read', (text, value) => {
+  const read = readYaml('file.yaml', text)
+  expect(read.ok ? toJson(read.value.root) : read.problems).toEqual(value)
 })

@@ -24,7 +24,14 @@ import {
   type Range,
   type Source,
 } from './source.ts'
-import type { ScalarStyle, YamlEntry, YamlFile, YamlNode } from './yaml-node.ts'
+import {
+  entriesOf,
+  itemsOf,
+  type ScalarStyle,
+  type YamlEntry,
+  type YamlFile,
+  type YamlNode,
+} from './yaml-node.ts'
 
 /**
  * Reads one YAML document from an untrusted text. Never throws. Size and nesting are checked first, because deep
@@ -35,13 +42,25 @@ export function readYaml(file: string, text: string): Checked<YamlFile> {
   const exceeded = limitExceeded(source)
   if (exceeded !== undefined) return { ok: false, problems: [exceeded] }
   try {
-    return convert(source, parse(text))
+    return convert(source, parse(withoutEmptyDocument(text)))
   } catch (error) {
     return { ok: false, problems: [problemAt(source, start, syntax(String(error)))] }
   }
 }
 
 const start: Range = { start: 0, end: 1 }
+
+/** Some tools end a file with `---`. */
+function withoutEmptyDocument(text: string): string {
+  const at = text.lastIndexOf('\n---')
+  const isEmpty =
+    at >= 0 &&
+    text
+      .slice(at + 4)
+      .split('\n')
+      .every((line) => /^\s*(#|$)/.test(line))
+  return isEmpty ? text.slice(0, at + 1) : text
+}
 
 function parse(text: string): Document.Parsed {
   return parseDocument(text, {
@@ -70,7 +89,7 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   const problems = errors
     .filter(({ code }) => code !== 'TAG_RESOLVE_FAILED')
     .map((error) => parserProblem(source, error))
-  const conversion: Conversion = { source, problems }
+  const conversion: Conversion = { source, problems, anchors: new Map(), aliases: [], room: maxAliased }
   const root = document.contents === null ? undefined : convertNode(conversion, document.contents, 0)
   // The parser drops a tag that it cannot even read.
   if (problems.length === 0) problems.push(...errors.map((error) => parserProblem(source, error)))
@@ -79,7 +98,7 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
     const message = 'The file is empty.'
     return { ok: false, problems: [problemAt(source, start, { code: 'EMPTY_FILE', message })] }
   }
-  return { ok: true, value: { source, root } }
+  return { ok: true, value: { source, root, aliases: conversion.aliases } }
 }
 
 /** Tabs, pasted characters and missing quotes cause many other errors. Only the cause is reported. */
@@ -130,7 +149,15 @@ function syntax(message: string): ProblemDetails {
 interface Conversion {
   readonly source: Source
   readonly problems: Problem[]
+  /** The complete nodes that have an anchor, by its name. */
+  readonly anchors: Map<string, YamlNode>
+  readonly aliases: YamlNode[]
+  /** The number of characters that aliases may still add. */
+  room: number
 }
+
+/** Aliases of aliases could expand a small file without limit. */
+const maxAliased = 256 * 1024
 
 function complain({ source, problems }: Conversion, range: Range, code: Code, message: string): void {
   problems.push(problemAt(source, range, { code, message }))
@@ -157,15 +184,52 @@ function checkEncoding({ source, problems }: Conversion, range: Range): void {
 }
 
 function convertNode(conversion: Conversion, node: Node, depth: number): YamlNode {
+  const converted = convertValue(conversion, node, depth)
+  if (!isAlias(node) && node.anchor !== undefined) conversion.anchors.set(node.anchor, converted)
+  return converted
+}
+
+/** The copy has the position of the alias, and what is in it has that of the anchor. */
+function convertAlias(conversion: Conversion, name: string, range: Range, depth: number): YamlNode {
+  const anchored = conversion.anchors.get(name)
+  if (anchored === undefined) {
+    complain(
+      conversion,
+      range,
+      'ALIAS',
+      `There is no anchor "&${name}" above. Put a text that begins with "*" in quotes.`,
+    )
+    return nullAt(range)
+  }
+  if (conversion.room < 0) return nullAt(range)
+  if (!fitsIn(conversion, anchored, depth)) {
+    conversion.room = -1
+    complain(
+      conversion,
+      range,
+      'ALIAS',
+      `Aliases may add at most 256 KiB to a file, and nest ${maxDepth} levels deep.`,
+    )
+    return nullAt(range)
+  }
+  conversion.aliases.push({ ...anchored, range })
+  return { ...anchored, range }
+}
+
+function fitsIn(conversion: Conversion, node: YamlNode, depth: number): boolean {
+  const own = node.kind === 'scalar' ? [String(node.value)] : entriesOf(node).map(({ key }) => key)
+  conversion.room -= own.join().length + 2
+  const inner = [...itemsOf(node), ...entriesOf(node).map(({ value }) => value)]
+  return conversion.room >= 0 && depth <= maxDepth && inner.every((one) => fitsIn(conversion, one, depth + 1))
+}
+
+function convertValue(conversion: Conversion, node: Node, depth: number): YamlNode {
   const range = rangeOf(node)
   if (depth > maxDepth) {
     conversion.problems.push(tooDeep(conversion.source, range))
     return nullAt(range)
   }
-  if (isAlias(node)) {
-    complain(conversion, range, 'ALIAS', `The alias "*${node.source}" is not allowed. Write the value out.`)
-    return nullAt(range)
-  }
+  if (isAlias(node)) return convertAlias(conversion, node.source, range, depth)
   checkTag(conversion, range, node.tag)
   if (isMap(node)) return { kind: 'map', range, entries: convertEntries(conversion, node, depth) }
   if (isSeq(node)) {
@@ -202,16 +266,24 @@ function isNode(item: unknown): item is Node {
   return isAlias(item) || isMap(item) || isSeq(item) || isScalar(item)
 }
 
-/** Keeps the first of several entries with the same key. */
+/** Keeps the first of several entries with the same key. Own entries win over merged ones: https://yaml.org/type/merge.html. */
 function convertEntries(conversion: Conversion, map: YAMLMap, depth: number): readonly YamlEntry[] {
   const entries = map.items.flatMap((pair) => convertEntry(conversion, pair, rangeOf(map), depth))
   const seen = new Set<string>()
-  return entries.filter(({ key, keyRange }) => {
-    const isFirst = !seen.has(key)
-    seen.add(key)
-    if (!isFirst) complain(conversion, keyRange, 'DUPLICATE_KEY', `The map contains the key "${key}" twice.`)
-    return isFirst
+  const isFirst = ({ key }: YamlEntry): boolean => seen.size < seen.add(key).size
+  const distinct = entries.filter((entry) => {
+    if (isFirst(entry)) return true
+    complain(conversion, entry.keyRange, 'DUPLICATE_KEY', `The map contains the key "${entry.key}" twice.`)
+    return false
   })
+  const merge = distinct.find(
+    ({ key, keyRange }) => key === '<<' && conversion.source.text[keyRange.start] === '<',
+  )
+  if (merge === undefined) return distinct
+  const maps = merge.value.kind === 'list' ? merge.value.items : [merge.value]
+  if (maps.some(({ kind }) => kind !== 'map') && conversion.problems.length === 0)
+    complain(conversion, merge.keyRange, 'ALIAS', 'The merge key "<<" takes a map, or a list of maps.')
+  return [...maps.flatMap(entriesOf).filter(isFirst), ...distinct.filter((entry) => entry !== merge)]
 }
 
 const forbiddenKeys = new Set(['__proto__', 'constructor', 'prototype'])
@@ -232,8 +304,6 @@ function convertEntry(
     complain(conversion, keyRange, 'FORBIDDEN_KEY', `The key "${key.value}" is not allowed.`)
     return []
   }
-  if (key.value === '<<' && key.type === 'PLAIN')
-    complain(conversion, keyRange, 'ALIAS', 'The merge key "<<" is not allowed. Write the keys out.')
   checkEncoding(conversion, keyRange)
   const node = isNode(value) ? convertNode(conversion, value, depth + 1) : nullAt(keyRange)
   return [{ key: key.value, keyRange, value: node }]

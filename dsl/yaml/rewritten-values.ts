@@ -7,7 +7,7 @@ import type { ScalarNode, YamlEntry, YamlFile, YamlNode } from './yaml-node.ts'
 const maxWarnings = 50
 
 /** Warns of each value that YAML reads as something else than is written: `3.10` as 3.1, `0644` as 644. */
-export function rewrittenValues({ source, root }: YamlFile): readonly Problem[] {
+export function rewrittenValues({ source, root }: Omit<YamlFile, 'aliases'>): readonly Problem[] {
   const found = findingsIn(source, root).slice(0, maxWarnings)
   return found.map(({ range, ...details }) => problemAt(source, range, details))
 }
@@ -23,6 +23,7 @@ const suspects =
   /(?<![^\s,:[{])(?:[-+]?(?:0[ox][\dA-Fa-f]+|[\d.]+(?:[Ee][-+]?\d+)?)|Null|NULL)(?![^\s,\]}])|\S[ \t]+#[^\s#]/g
 
 function mayRewrite(text: string): boolean {
+  if (/[“”„‘’]/.test(text)) return true
   for (const [word] of text.matchAll(suspects))
     if (/^[A-Z]|#/.test(word) || (!Number.isNaN(Number(word)) && String(Number(word)) !== word)) return true
   return false
@@ -61,6 +62,12 @@ export function afterComma(
 
 function rewritten(text: string, { range, value }: ScalarNode): ProblemDetails | undefined {
   const written = text.slice(range.start, range.end)
+  if (/^[“„‘][^“”„‘’]*[“”‘’]$/.test(written))
+    return {
+      code: 'REWRITTEN',
+      message: `YAML reads the quotation marks of ${written} as part of the value.`,
+      hint: 'Use straight quotes, or none.',
+    }
   if (typeof value === 'string' || written === '')
     return cutOff(text.slice(range.end, lineEnd(text, range.end)))
   if (typeof value === 'boolean' || written === String(value) || (value === null && !/^null$/i.test(written)))
@@ -82,6 +89,23 @@ function cutOff(rest: string): ProblemDetails | undefined {
     hint: 'Put the whole value in quotes, or a space after the # of a comment.',
   }
 }
+
+/** Warns of each text in these nodes that matches `looksWrong`, because it is compared as it is written. */
+export const literalWarnings = (
+  source: Source,
+  nodes: readonly YamlNode[],
+  looksWrong: RegExp,
+  hint: string,
+): readonly Problem[] =>
+  nodes
+    .filter(
+      (node) =>
+        node.kind === 'scalar' && looksWrong.test(source.text.slice(node.range.start, node.range.end)),
+    )
+    .slice(0, maxWarnings)
+    .map(({ range }) =>
+      problemAt(source, range, { code: 'LITERAL', message: 'This is compared as it is written.', hint }),
+    )
 
 /** The cure for a number or a bool in the place of a text. */
 export function quoteHint(text: string, node: YamlNode): string | undefined {

@@ -29,6 +29,8 @@ export interface YamlEntry {
 export interface YamlFile {
   readonly source: Source
   readonly root: YamlNode
+  /** The values that stand in the place of aliases. */
+  readonly aliases: readonly YamlNode[]
 }
 
 /** Keys and list indexes from the root to a node. */

@@ -3,7 +3,7 @@ tests:
   - name: a reviewer who is late is reminded
     decide: [{ approve: review, after: 45s }]
     expect:
-      notices: [Apply CR-7?]
+      notices: ['Apply CR-7?']
       changes:
         - http.request.change: { json: { id: CR-7 } }
   - name: a no applies nothing

@@ -16,7 +16,6 @@
 set -eu
 machine=$1 host=$2 bridge=$3 layers=$4 upper=$5 work=$6 mount=$7 disk=$8 etcd_disk=$9
 shift 9
-for group; do echo $$ >"$group/cgroup.procs"; done
 mount -t overlay overlay -o "lowerdir=$layers,upperdir=$upper,workdir=$work" "$mount"
 mount -o loop "$disk" "$mount/var/lib"
 if [ -e "$etcd_disk" ]; then
@@ -27,6 +26,14 @@ if [ -e "$etcd_disk" ]; then
   chmod 700 "$data"
 fi
 cd /
-exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 systemd-nspawn --quiet --boot \
-  --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \
-  --register=no --keep-unit --console=pipe --link-journal=no --system-call-filter='@keyring bpf'
+# shellcheck disable=SC2016 # The inner shell expands these variables.
+in_groups='while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"'
+while :; do
+  code=0
+  sh -ec "$in_groups" boot "$@" -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 \
+    systemd-nspawn --quiet --boot --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \
+    --register=no --keep-unit --console=pipe --link-journal=no --system-call-filter='@keyring bpf' || code=$?
+  # The host has asked for a reboot. Source: systemd-nspawn(1), "Exit status".
+  [ "$code" -eq 133 ] || exit "$code"
+  for group; do find "$group" -depth -type d -delete && mkdir "$group"; done
+done

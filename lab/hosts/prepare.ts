@@ -1,13 +1,5 @@
-import {
-  appendFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
-import { dirname, join } from 'node:path'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair } from '../ssh-host/host-key.ts'
 import { makeIdentity } from '../ssh-trust.ts'
@@ -22,6 +14,7 @@ import { makeNetwork } from './network.ts'
 import { createAuthority } from './pki.ts'
 import type { HostsLabRecord, RecordedHost } from './record.ts'
 import { etcdUserId } from './root-file-system.ts'
+import { offerBinaries } from '../layout.ts'
 
 interface PrepareOptions {
   /** The versions of etcd for the inventory's `binaries`. */
@@ -45,7 +38,7 @@ export async function prepareLab(
     ...lab.hosts.map((host) => makeDisks(lab, host)),
   ])
   if (kubernetes !== undefined) await writeControlPlane(lab, kubernetes, etcdFlags(environment))
-  linkBinaries(lab.directory, binaries)
+  offerBinaries(lab.directory, binaries)
   writeFileSync(join(lab.directory, 'inventory.yaml'), hostsInventory(lab))
 }
 
@@ -125,10 +118,4 @@ async function makeCertificates(lab: HostsLabRecord): Promise<string> {
     ...lab.hosts.flatMap(forHost),
   ])
   return pki
-}
-
-function linkBinaries(directory: string, binaries: readonly EtcdBinaries[]): void {
-  mkdirSync(join(directory, 'binaries'), { recursive: true })
-  for (const { version, etcd } of binaries)
-    symlinkSync(dirname(etcd), join(directory, 'binaries', version), 'dir')
 }

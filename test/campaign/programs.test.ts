@@ -84,14 +84,11 @@ test('members with one binDir are upgraded one after another, and taken back', a
 const match = () => lab.act('etcd.binary.match', { host: 'h4', from: 'h1' }, { run: 'match' })
 const restore = () => lab.act('etcd.binary.restore', { host: 'h4' }, { run: 'match' })
 
-test.each([
-  ['versionsDir', /h4 has etcd 3\.5.*h1 has 3\.6.*no versionsDir for h4/],
-  ['binaries', /h4 has etcd 3\.5.*h1 has 3\.6.*no `binaries` directory/],
-] as const)('an old spare is refused without %s, and the undo succeeds', async (missing, message) => {
-  settings = { versionsDir: true, binaries: true, [missing]: false }
+test('an old spare is refused without the programs, and the undo succeeds', async () => {
+  settings = { versionsDir: true, binaries: false }
   await expect(match()).rejects.toMatchObject({
     details: [{ kind: 'refused' }],
-    message: expect.stringMatching(message),
+    message: expect.stringMatching(/h4 has etcd 3\.5.*h1 has 3\.6.*not on the worker's machine/),
   })
   expect(await restore()).toEqual({ version: old.version })
 })

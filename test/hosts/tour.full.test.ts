@@ -174,6 +174,26 @@ describeOnHosts('a cluster on real hosts', () => {
     await untilSound(world, names)
   }, 240_000)
 
+  test('a host reboots once although the worker dies meanwhile, and gets its work directory back', async () => {
+    const hosts = names.map(hostOf)
+    await shell(world.lab, hosts[0] ?? '', 'rm -r /var/lib/quorate/jobs; chown root /var/lib/quorate')
+    const { lost } = await whileWriting(world, async () => {
+      const inputs = {
+        cluster: 'demo',
+        command: 'touch /run/patched; journalctl --list-boots -q | wc -l >/boots',
+        spares: false,
+      }
+      const patching = await world.start('etcd-patch-hosts', { ...inputs, soak: '1s', ask: false })
+      await begun(patching, '/reboot')
+      await world.worker.kill()
+      await world.worker.start()
+      await patching.result()
+    })
+    expect(lost).toEqual([])
+    const since = 'test ! -e /run/patched && echo $(($(journalctl --list-boots -q | wc -l) - $(cat /boots)))'
+    expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['1', '1', '1'])
+  }, 300_000)
+
   test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
     const revision = Number(backup['revision'])

@@ -154,6 +154,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/discover',
     'etcd/reconfigure',
     'etcd/readdress',
+    'etcd/leftovers',
     'etcd/observe',
     'etcd/rules',
     'etcd/survey',

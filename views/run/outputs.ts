@@ -1,6 +1,6 @@
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { isRecord, recordOf } from '../../dsl/util/json.ts'
-import { shortened } from '../../dsl/util/text.ts'
+import { shortened, alignedLines } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
 import { besideRecovery, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
@@ -52,13 +52,7 @@ const isPlain = (row: unknown): row is Outputs =>
 function tableOf(rows: readonly Outputs[]): readonly string[] {
   const keys = [...new Set(rows.flatMap(Object.keys))].filter((key) => !key.endsWith('Ms'))
   const cells = [keys, ...rows.map((row) => keys.map((key) => valueOf(key, row[key] ?? '')))]
-  const widths = keys.map((_, at) => cells.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0))
-  return cells.map((row) =>
-    row
-      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  )
+  return alignedLines(cells)
 }
 
 /** `freedBytes` becomes `freed`, and `clusterIdBefore` becomes `cluster ID before`. */

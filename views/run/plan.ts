@@ -6,6 +6,7 @@ import { elapsed } from '../../dsl/util/duration.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../../workflows/contract/plan.ts'
 import { type Line, linesOf, toned } from './lines.ts'
+import { reachText } from './run.ts'
 
 /** A plan as every medium shows it. Only the terminal and the Temporal UI add each step with its commands. */
 
@@ -44,6 +45,7 @@ export type PlanSection = readonly [title: string, items: readonly string[]]
 export function planSections(plan: Plan, isShort = false): readonly PlanSection[] {
   const { membership, approvals, noReturn, open, warnings = [] } = plan
   const all: readonly PlanSection[] = [
+    ['hosts', plan.reach && !isShort ? [reachText(plan.reach)] : []],
     ['members', membership ? memberTexts(membership) : []],
     ['margin', membership ? marginTexts(membership) : []],
     ['asks people', approvals.map((one) => askedText(one, isShort))],

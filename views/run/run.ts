@@ -3,7 +3,7 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { afterColon, isoTime } from '../../dsl/util/text.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
-import type { RunStatus } from '../../workflows/contract/run-api.ts'
+import type { Reach, RunStatus } from '../../workflows/contract/run-api.ts'
 import { type Line, linesOf, type Tone, toned } from './lines.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 
@@ -89,7 +89,7 @@ export function shareOf(
 }
 
 type Situation = Partial<Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequested' | 'untold'>> & {
-  readonly view: Pick<RunStatus['view'], 'overrides'>
+  readonly view: Partial<Pick<RunStatus['view'], 'overrides' | 'warnings' | 'phase'>>
 }
 
 const mostOverrides = 10
@@ -108,6 +108,8 @@ export function situationLines(
           `OVERRIDDEN: the guard "${guard}" at "${summary}", approved by ${by}${comment && ` (${comment})`}. It had refused: ${refusal}`,
         ),
       ),
+    // Any other outcome has them in its message.
+    view.phase === 'done' && view.warnings?.map((warning) => toned('bad', `Warning: ${warning}`)),
     untold?.map(({ channel, reason }) => toned('warn', `Warning: ${channel} was not notified: ${reason}`)),
     isOpen &&
       paused &&
@@ -123,6 +125,15 @@ export function situationLines(
       ),
     isOpen && cancelRequested === true && toned('warn', 'Cancelled: the run ends before its next step.'),
   )
+}
+
+/** `Inventory /etc/quorate/inventory.yaml: h1 at 10.0.0.1, h2 at 10.0.0.2` */
+export function reachText({ inventory, hosts, more }: Reach): string {
+  const places = [
+    ...Object.entries(hosts).map(([name, address]) => `${name} at ${address}`),
+    ...(more > 0 ? [`${more} more`] : []),
+  ]
+  return `Inventory ${inventory}${afterColon(places.join(', '))}`
 }
 
 /** The title of a runbook, with the cluster that it works on. */

@@ -8,6 +8,7 @@ import { readYaml } from '../../dsl/yaml/read-yaml.ts'
 import type { NoticeEvent } from '../../workflows/contract/notices.ts'
 import type { NoticeFormat } from './notice-formats.ts'
 import { invalidFile, readSettingsFile } from '../settings/settings-file.ts'
+import type { Checked } from '../../dsl/yaml/problem.ts'
 
 /** A receiver of notices. They are posted to `http:` and `https:`, and appended to `file:PATH`. */
 export interface NoticeChannel {
@@ -97,11 +98,15 @@ function fromList(words: readonly string[]): Written {
   return channels
 }
 
+export function readChannelFile(file: string, text: string): Checked<z.output<typeof fileSchema>> {
+  const yaml = readYaml(file, text)
+  return yaml.ok ? checkShape(yaml.value.source, yaml.value.root, fileSchema, 'the file') : yaml
+}
+
 async function fromFile(file: string): Promise<Channels> {
   const advice = 'set QUORATE_NOTIFY to a file with "channels", or to addresses such as https://HOST/PATH.'
   const text = await readSettingsFile('The channel file', file, advice)
-  const yaml = readYaml(file, text)
-  const checked = yaml.ok ? checkShape(yaml.value.source, yaml.value.root, fileSchema, 'the file') : yaml
+  const checked = readChannelFile(file, text)
   if (!checked.ok) throw invalidFile('The channel file', file, text, checked.problems)
   return completed(checked.value.channels, dirname(file))
 }

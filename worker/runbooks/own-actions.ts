@@ -6,7 +6,7 @@ import { type OwnKind, readOwnKind } from '../../dsl/compile/own-kind.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
-import { nameOnItsLine } from '../../dsl/yaml/name-line.ts'
+import { nameOnItsLine, hasTopKey } from '../../dsl/yaml/top-keys.ts'
 import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
@@ -34,13 +34,13 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
   )
   const taken = new Map([...builtIn.keys()].map((name) => [name, 'Quorate']))
   const actions = files
-    .filter(({ text }) => hasKey(text, 'action'))
+    .filter(({ text }) => hasTopKey(text, 'action'))
     .flatMap(({ file, text }) => accepted(file, text, readOwnAction(file, text), ({ spec }) => spec.name))
   const catalogue = new Map([...builtIn, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   taken.clear()
   taken.set('etcd', 'Quorate')
   const kinds = files
-    .filter(({ text }) => hasKey(text, 'kind') && !hasKey(text, 'apiVersion'))
+    .filter(({ text }) => hasTopKey(text, 'kind') && !hasTopKey(text, 'apiversion'))
     .flatMap(({ file, text }) => accepted(file, text, readOwnKind(file, text, catalogue), ({ name }) => name))
   const used = new Set([...actions, ...kinds].map(({ file }) => file))
   const warnings = files
@@ -49,7 +49,7 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
       rewrittenIn(file, text).map((one) => `Warning: ${printProblems([one], new Map([[file, text]]))}`),
     )
   const broken = files
-    .filter(({ file, text }) => hasKey(text, 'action') && !used.has(file))
+    .filter(({ file, text }) => hasTopKey(text, 'action') && !used.has(file))
     .map(({ file, text }) => [nameOnItsLine(text) ?? basename(file, extname(file)), file] as const)
   return { actions, kinds, problems, warnings, broken: new Map(broken) }
 
@@ -71,8 +71,6 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
     return other === undefined ? [read.value] : []
   }
 }
-
-const hasKey = (text: string, key: string): boolean => new RegExp(`^["']?${key}["']? *:`, 'im').test(text)
 
 /** Returns the YAML files in a directory, or the reason why it cannot be read. */
 async function filesIn(directory: string): Promise<readonly string[] | string> {

@@ -11,6 +11,7 @@ import { printProblems, problemLine } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { packageRoot } from '../../activities/common/package-root.ts'
+import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
 
 /** The file of a runbook. */
 export interface RunbookOnDisk {
@@ -39,10 +40,11 @@ export async function readRunbooks(directories: readonly string[]): Promise<read
 
 /** Recognises an inventory, a policy or an action by its required keys. */
 const isSettingsFile = (text: string): boolean =>
-  !/^["']?(runbook|part)["']? *:/im.test(text) && /^["']?(inventory|roles|action|kind)["']? *:/im.test(text)
+  !hasTopKey(text, 'runbook', 'part') &&
+  hasTopKey(text, 'inventory', 'roles', 'action', 'kind', 'channels', 'rules', 'silences')
 
 /** A part can only be called. */
-export const isRunbook = ({ text }: RunbookOnDisk): boolean => !/^["']?part["']? *:/m.test(text)
+export const isRunbook = ({ text }: RunbookOnDisk): boolean => !topKeys(text).has('part')
 
 /** The last source of each file. Every run reads all runbooks, and they rarely change. */
 const cache = new Map<string, RunbookOnDisk>()

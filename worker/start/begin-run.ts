@@ -5,7 +5,7 @@ import type { Environment } from '../../activities/engine/action/environment.ts'
 import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { limits } from '../../dsl/expression/functions/work.ts'
-import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { type Inventory } from '../../dsl/inventory/inventory.ts'
 import { catalogueId, reportPage, type UiPaths, consolePage } from '../../views/pages/run-page.ts'
 import { isUnnamed } from '../../dsl/policy/person.ts'
 import { needsName, unanswerable } from '../../dsl/policy/policy-fits.ts'
@@ -13,11 +13,12 @@ import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { invalidTimes } from '../../dsl/expression/waited-time.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
-import type {
-  FleetLoaded,
-  FleetLoadRequest,
-  LoadedRun,
-  LoadRequest,
+import {
+  type FleetLoaded,
+  type FleetLoadRequest,
+  type LoadedRun,
+  type LoadRequest,
+  type Reach,
 } from '../../workflows/contract/run-api.ts'
 import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../../workflows/contract/notices.ts'
@@ -32,6 +33,7 @@ import { readPlanPin, requireSameLock } from './plan-pin.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
+import { own } from '../../dsl/util/json.ts'
 
 export interface BeginOptions {
   readonly catalogue: Catalogue
@@ -67,9 +69,11 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
   const begun = await withContext(loaded, request.run, starter, options)
+  const checked = await checkStart(begun, request.run.id, { ...options, inventory })
   const run: LoadedRun = {
     ...begun,
-    ...(await checkStart(begun, request.run.id, { ...options, inventory })),
+    ...checked,
+    reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
     ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
     ...(planId !== undefined && { plan: await readPlanPin(options.client, planId, loaded) }),
@@ -88,6 +92,21 @@ export async function beginRun(request: LoadRequest, options: BeginOptions): Pro
   const recorded = await recordBeginning(admission, request, options)
   if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
   return recorded
+}
+
+const mostNamed = 10
+
+function reachOf(run: LoadedRun, inventory: Inventory): Reach {
+  const { members = {}, spares = [] } = own(inventory.clusters, clusterOf(run) ?? '') ?? {}
+  const given = Object.entries(run.program.inputs).flatMap(([name, { type }]) =>
+    type === 'host' || type === 'hosts' ? [run.inputs[name]].flat() : [],
+  )
+  const named = new Set([...Object.values(members), ...given, ...spares, ...(run.lock?.hosts ?? [])])
+  const hosts = [...named].flatMap((name) => (typeof name === 'string' && own(inventory.hosts, name)) || [])
+  const shown = hosts
+    .slice(0, mostNamed)
+    .map(({ name, address, ssh: { port } }) => [name, port === 22 ? address : `${address} port ${port}`])
+  return { inventory: inventory.file, hosts: Object.fromEntries(shown), more: hosts.length - shown.length }
 }
 
 /** Gives the links of the catalogue new IDs. A run does not depend on that. */

@@ -6,6 +6,7 @@ import type { RunLock } from '../../dsl/program/lock.ts'
 import type { LockHolder } from './lock.ts'
 import type { ActionCall, ActionRequest, StepProblem, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'
+import type { Reach } from './run-api.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
 
@@ -41,6 +42,7 @@ export interface Plan {
   readonly madeMs: number
   readonly verdict: PlanVerdict
   readonly cluster?: string
+  readonly reach?: Reach
   /** What a run without a cluster locks. A run of this plan is refused if it has another `digest`. */
   readonly lock?: RunLock & { readonly digest: string }
   /** The run that holds the lock now. */

@@ -331,6 +331,8 @@ export interface RunView {
   readonly waiting?: Waiting
   /** The overrides that were used so far, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
+  /** At the end: a sentence for each `always` step that failed, at most 10. */
+  readonly warnings?: readonly string[]
 }
 
 /** The state that a run keeps when it continues as new. Everything else follows from the program and these results. */

@@ -120,6 +120,7 @@ export interface EvidenceRequest {
 
 /** Query `status`. */
 export interface RunStatus {
+  readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
   readonly by: string
@@ -276,6 +277,8 @@ export interface RunResult {
   readonly recovery?: Recovery
   /** The overrides that were used, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
+  /** A sentence for each `always` step that failed, at most 10. */
+  readonly warnings?: readonly string[]
 }
 
 /**
@@ -328,6 +331,7 @@ export interface LoadRequest {
 }
 
 export interface LoadedRun {
+  readonly reach?: Reach
   readonly program: Program
   /** About the files of the runbook and its channels, one line each. */
   readonly warnings?: readonly string[]
@@ -403,4 +407,14 @@ export interface StartRefusal {
 export type HolderRequest = LockAddress & {
   /** Return only after this lock is released. */
   readonly untilFree: boolean
+}
+
+/** Tells people which hosts a run or a plan is about. Missing in those of earlier versions. */
+export interface Reach {
+  /** The path of the worker's inventory. */
+  readonly inventory: string
+  /** Addresses by the name of the host, members first. */
+  readonly hosts: Readonly<Record<string, string>>
+  /** The number of hosts that are left out. */
+  readonly more: number
 }

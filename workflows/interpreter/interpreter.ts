@@ -13,7 +13,7 @@ import type { Run } from './run.ts'
 import { EndOfRun, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
 import { summaryOf } from './summary.ts'
-import { messageOf } from '../../dsl/util/text.ts'
+import { messageOf, shortened } from '../../dsl/util/text.ts'
 import { Walker } from './walker.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
@@ -34,7 +34,7 @@ export async function interpret(
     summaryOf(step, program.actions, scope.values()),
   )
   const memory = new Memory(state)
-  const report = (phase: RunPhase, waiting?: Waiting): void => {
+  const report = (phase: RunPhase, waiting?: Waiting, warnings: readonly string[] = []): void => {
     const short = outline.isLong ? undefined : outline.views()
     const view = {
       phase,
@@ -42,6 +42,7 @@ export async function interpret(
         return short ?? outline.views(true)
       },
       ...(waiting ? { waiting } : {}),
+      ...(warnings.length > 0 && { warnings }),
       ...(memory.overrides.length === 0 ? {} : { overrides: memory.overrides }),
     }
     ports.report(view, () => short ?? outline.views())
@@ -50,7 +51,13 @@ export async function interpret(
   const run: Run = { program, ports, memory, outline, locked, override, report }
   const end = await endOf(run, root)
   if (end.kind !== 'done') outline.end(ports.now())
-  report(end.kind)
+  report(
+    end.kind,
+    undefined,
+    memory.failedAlways
+      .slice(0, 10)
+      .map(({ summary, message }) => `The cleanup step "${summary}" failed: ${shortened(message, 500)}`),
+  )
   return end
 }
 

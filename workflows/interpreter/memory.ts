@@ -118,6 +118,13 @@ export class Memory {
     return new Set(paths.flatMap(pathsAround))
   }
 
+  /** The failures of `always` steps. Nobody is asked about them. */
+  get failedAlways(): readonly Failure[] {
+    return [...this.#failures].flatMap(([path, failure]) =>
+      path === failure.step && path.includes('/always/') ? [failure] : [],
+    )
+  }
+
   /** The failure that the step at a path has to rescue. */
   rescued(path: string): Failure | undefined {
     return this.#failures.get(path)

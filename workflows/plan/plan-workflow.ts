@@ -163,6 +163,7 @@ async function planned(
     ...made,
     ...(refusal && { verdict: { kind: 'refused', code: 'invalid-input', ...refusal } }),
     ...(lock && { lock }),
+    ...(loaded.reach && { reach: loaded.reach }),
     ...(warnings.length > 0 && { warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
     ...(cluster !== undefined && { cluster }),

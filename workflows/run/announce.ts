@@ -117,7 +117,8 @@ export async function withEndAnnounced(
 ): Promise<RunResult> {
   try {
     const result = await work()
-    if (session.announces?.events.includes('done') === true) await announceEnd(session, 'done', '')
+    if (session.announces?.events.includes('done') === true)
+      await announceEnd(session, 'done', result.warnings?.join(' ') ?? '')
     return result
   } catch (error) {
     const end = asEndFailure(error)

@@ -65,6 +65,12 @@ test('`rescue` and `always` steps run over a restart of the worker', async () =>
 })
 
 describe('always', () => {
+  test('that fails does not stop the run, and is part of its outcome', async () => {
+    world.offer(program('untidy', [always(group('g', [uses('a', 'do.more')]), uses('y', 'do'))]))
+    const handle = await world.start('untidy')
+    expect(await handle.result()).toMatchObject({ warnings: [expect.stringMatching(/"do" failed: no/)] })
+  })
+
   test('runs to its end if the run is cancelled during it', async () => {
     world.offer(subject('cancelled-in-it'))
     const handle = await world.start('cancelled-in-it')

@@ -4,7 +4,7 @@ import { cached } from '../../dsl/util/cached.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
-import { phaseLooks, situationLines, stepLooks, stepNotes } from '../../views/run/run.ts'
+import { phaseLooks, situationLines, stepLooks, stepNotes, reachText } from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
@@ -14,6 +14,7 @@ export interface ChecklistInput
   extends Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind'>, Partial<Person> {
   readonly reason?: string | undefined
   readonly reportUrl?: string | undefined
+  readonly reach?: RunStatus['reach']
   /** The run's page in the console. */
   readonly consoleUrl?: string | undefined
   /** The figures of a recovery, as lines. */
@@ -40,6 +41,7 @@ export function checklist(input: ChecklistInput): string {
     ...origin(input),
     ...paragraphsOf(
       linesOf(
+        input.reach && text(reachText(input.reach)),
         situationLines(input, true),
         textLines(outcome ?? '').slice(0, 12),
         recovery.map((line) => text(line)),

@@ -276,7 +276,7 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
     ...outputLines(session.recovery ? besideRecovery(end.outputs) : end.outputs),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
-  const { overrides } = session.status().view
+  const { overrides, warnings } = session.status().view
   const steps = session.allSteps()
   const count = (status: StepStatus): number => steps.filter((step) => step.status === status).length
   return {
@@ -295,14 +295,15 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
     ...(session.availability ? { availability: session.availability } : {}),
     ...(session.recovery && { recovery: session.recovery }),
     ...(overrides !== undefined && { overrides }),
+    ...(warnings && { warnings }),
   }
 }
 
 function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Error {
-  const { overrides = [] } = session.status().view
+  const { overrides = [], warnings = [] } = session.status().view
   const canceller =
     end.kind === 'cancelled' && session.canceller ? ` Cancelled by ${identityText(session.canceller)}.` : ''
-  const outcome = `${describeEnd(end)}${overridesSaid(overrides)}${canceller}`
+  const outcome = `${[describeEnd(end), ...warnings].join(' ')}${overridesSaid(overrides)}${canceller}`
   session.ended(end.kind, outcome)
   if (end.kind === 'cancelled') {
     upsertMemo({ outcome })

@@ -24,6 +24,15 @@ export type TryPlan = (
   inputs: Readonly<Record<string, string>>,
 ) => Promise<string | undefined>
 
+/** Other runs by their keys, as the audit log has them. */
+export interface RecordedRuns {
+  /** The runs whose end is not recorded. */
+  open(): Promise<readonly string[]>
+  idOf(key: string): Promise<string | undefined>
+  /** The actions that a run has completed. */
+  actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
+}
+
 /** The context that an action's code gets beside its input. */
 export interface ActionContext extends SystemClients {
   readonly run: RunIdentity
@@ -51,6 +60,10 @@ export interface ActionContext extends SystemClients {
   callExternalActivity(call: ExternalActivityCall): Promise<Json>
   /** Plans a runbook. Returns why it would be refused, or `undefined`. Only a worker has the runbooks for that. */
   readonly tryPlan?: TryPlan
+  /** Missing outside of a worker. */
+  readonly runs?: RecordedRuns | undefined
+  /** The worker of an earlier attempt at this step has died. */
+  readonly isRepeated?: boolean
   /** Runs a program on the worker's machine. */
   program(program: LocalCommand): Promise<ProgramResult>
   /** Writes files of the worker, such as the inventory. */

@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { SendHttp } from '../../common/http/client.ts'
 import type { CommandObserver, Hosts } from '../../host/ssh/hosts.ts'
-import type { ActionContext, SharedInventory, SystemClients } from './action.ts'
+import type { ActionContext, RecordedRuns, SharedInventory, SystemClients } from './action.ts'
 import type { ClusterKind } from './kind.ts'
 import type { ChangeRecord } from './preview-context.ts'
 import type { Recorder, RecordPort } from './record.ts'
@@ -11,6 +11,7 @@ export interface Environment {
   /** Reads the inventory anew for every call, so that an edit applies at once. */
   inventory(): Promise<Inventory>
   readonly shared?: SharedInventory | undefined
+  readonly runs?: RecordedRuns | undefined
   /** Redacts secrets before it writes. */
   readonly record: RecordPort
   /** The time for retries when an event cannot be written. Default 10 s. */

@@ -243,6 +243,8 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
       if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
       throw new InputError('Activities of other workers need Temporal.')
     },
+    runs: environment.runs,
+    isRepeated: scope.repeated,
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
     http: (asked) => environment.http(asked, signal),
     files: {

@@ -50,6 +50,7 @@ export async function createReadingContext(
     timeoutMs,
     inventory,
     signal,
+    runs: environment.runs,
     progress: () => undefined,
     program: (program) => (program.reads ? runProgram(program, signal) : previewProgram(program, record)),
     callExternalActivity: async (call) => previewElsewhere(call, record),

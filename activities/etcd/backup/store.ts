@@ -67,7 +67,7 @@ export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'membe
   const members = Object.values(cluster.members)
   if (writtenPlaces(cluster).some(({ host }) => host !== undefined && !members.includes(host))) return []
   return [
-    `Every backup of ${cluster.name} lies on the host of a member, and is lost with it. Name another host or a bucket under backup.places in the inventory.`,
+    `The inventory names no place for the backups of ${cluster.name} apart from its members, so a backup can be lost with the cluster. Name another host or a bucket under backup.places.`,
   ]
 }
 

@@ -12,7 +12,7 @@ import { readServiceState } from '../managers/manager.ts'
 import { readMounts, pathSeen } from '../config/mounts.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
 import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.ts'
-import { readPki } from './pki.ts'
+import { readPki, hasLocalPki } from './pki.ts'
 import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
 import { findUnreachedPeers } from './reach.ts'
 import { statusOn } from './preconditions.ts'
@@ -24,6 +24,7 @@ import { problemsOf } from '../../common/problems.ts'
 import { readTargetHost } from '../host/target-host.ts'
 import { readEtcdProgram } from '../upgrade/programs.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
+import { versionDirectory } from '../upgrade/can-stage.ts'
 
 const memberPlan = z.strictObject({
   member: z.string().describe('The member'),
@@ -155,16 +156,14 @@ async function look(host: EtcdHost, asked: Input): Promise<BareHost> {
 }
 
 async function seenOn(host: EtcdHost, asked: Input, isMember: boolean): Promise<Seen> {
-  const { scheme, versionsDir } = host.layout
+  const { scheme } = host.layout
   const [target, version, staged, service, answers, pki] = await Promise.all([
     readTargetHost(host),
     isMember ? readNextVersion(host) : '',
-    asked.version === '' || versionsDir === undefined
-      ? undefined
-      : readEtcdProgram(host.remote, `${versionsDir}/${asked.version}`),
+    asked.version === '' ? undefined : readEtcdProgram(host.remote, versionDirectory(host, asked.version)),
     serviceSeen(host),
     statusOn(host),
-    scheme === 'https' && isMember ? readPki(host, asked) : undefined,
+    scheme === 'https' && (isMember || hasLocalPki(host, asked)) ? readPki(host, asked) : undefined,
   ])
   return { ...target, version, service, answers, pki, staged: staged?.version === asked.version }
 }

@@ -134,7 +134,7 @@ test.each<[string, readonly string[], RegExp]>([
   ],
   [
     'certificates that are missing',
-    withFirst({ pki: { where: '/pki on h1', files: new Map() } }),
+    withFirst({ pki: { directory: '/pki', on: ' on h1', files: new Map() } }),
     /\/pki on h1 lacks ca\.crt/,
   ],
   [
@@ -157,11 +157,6 @@ test.each<[string, readonly string[], RegExp]>([
     'a static pod',
     judged([host('h1', {}, { layout: { ...layout, service: { manager: 'static-pod', manifest: '/m' } } })]),
     /kubeadm creates such a cluster/,
-  ],
-  [
-    'versions that have no place',
-    judged([host('h1')], { version: '3.6.1', uploadable: true }),
-    /has no versionsDir for h1/,
   ],
   [
     'a discovery service that etcd does not know',

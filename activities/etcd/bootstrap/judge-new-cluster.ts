@@ -1,5 +1,5 @@
 import { certificateProblems } from '../../host/inspect/judge-certificate.ts'
-import { hasVersionsDir, noUpload } from '../upgrade/can-stage.ts'
+import { noUpload } from '../upgrade/can-stage.ts'
 import type { PkiSeen } from './pki.ts'
 import { pkiFiles } from './plan.ts'
 import { type BootstrapFacts, isUnused } from './preconditions.ts'
@@ -63,6 +63,10 @@ export function judgeNewCluster(asked: NewCluster): readonly string[] {
     asked.cluster.auth &&
       `A new cluster has no users yet: remove \`auth\` of ${asked.cluster.name} from the inventory until you have created its user.`,
     asked.hosts.map(hostProblems),
+    asked.hosts.map(
+      ({ member, seen }) =>
+        member === undefined && seen?.pki && pkiProblems(seen.pki, seen.layout.address, asked.nowMs),
+    ),
     members.map((seen) => memberProblems(seen, asked.nowMs)),
     asked.version === '' ? whyNotInstalled(members) : members.map((seen) => whyNotObtainable(seen, asked)),
     asked.needsDiscoveryService &&
@@ -94,11 +98,13 @@ function memberProblems({ host, layout, facts, service, pki }: Seen, nowMs: numb
   )
 }
 
-function pkiProblems({ where, files }: PkiSeen, address: string, nowMs: number): readonly string[] {
+function pkiProblems({ directory, on, files }: PkiSeen, address: string, nowMs: number): readonly string[] {
   const missing = pkiFiles.filter((name) => !files.has(name))
   if (missing.length > 0)
-    return [`${where} lacks ${missing.join(', ')}: put them there, or correct the inputs about certificates.`]
-  const file = (name: string) => ({ where: `${where}/${name}`, pem: files.get(name) ?? '' })
+    return [
+      `${directory}${on} lacks ${missing.join(', ')}: put them there, or correct the inputs about certificates.`,
+    ]
+  const file = (name: string) => ({ where: `${directory}/${name}${on}`, pem: files.get(name) ?? '' })
   return ['server.crt', 'peer.crt'].flatMap((name) =>
     certificateProblems({ ...file(name), address, nowMs, spareMs: dayMs, authority: file('ca.crt') }),
   )
@@ -107,7 +113,6 @@ function pkiProblems({ where, files }: PkiSeen, address: string, nowMs: number):
 function whyNotObtainable(seen: Seen, { cluster, version, uploadable }: NewCluster): readonly string[] {
   const host = { name: seen.host, layout: seen.layout }
   return problemsOf(
-    hasVersionsDir(host),
     imageAllows(host, seen.version, version),
     !seen.staged && !uploadable && `${seen.host} has no etcd ${version}, and ${noUpload(cluster, version)}.`,
   )

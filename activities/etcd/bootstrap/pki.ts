@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises'
 import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { uploadFile } from '../upgrade/upload.ts'
@@ -14,8 +15,9 @@ type PkiPlaces = Readonly<Record<'pki' | 'pkiFrom', string>>
 
 /** The certificate files of a member. */
 export interface PkiSeen {
-  /** Their directory, for messages. */
-  readonly where: string
+  readonly directory: string
+  /** ` on h1`, or "" for the worker's machine. */
+  readonly on: string
   /** The files that exist, with the text of each certificate. Keys have no text. */
   readonly files: ReadonlyMap<string, string>
 }
@@ -28,14 +30,14 @@ export async function readPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces): Prom
     const files = parts.map(
       (part) => [part.replace(/\n.*/s, ''), part.slice(part.indexOf('\n') + 1)] as const,
     )
-    return { where: `${pki} on ${host.name}`, files: new Map(files) }
+    return { directory: pki, on: ` on ${host.name}`, files: new Map(files) }
   }
   const files = new Map<string, string>()
   for (const name of pkiFiles) {
     const text = await readFile(await findLocalFile(host, pkiFrom, name), 'utf8').catch(() => undefined)
     if (text !== undefined) files.set(name, name.endsWith('.crt') ? text : '')
   }
-  return { where: localDirectory(host, pkiFrom), files }
+  return { directory: localDirectory(host, pkiFrom), on: '', files }
 }
 
 /** Uploads the certificates of a member, and gives them to `owner`. */
@@ -56,6 +58,10 @@ export async function uploadPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces, own
   // A retry for another host uploads the files again, and then has to put them in place again.
   await forgetJob(remote, jobKey(context, 'pki'))
 }
+
+/** A spare needs no certificates yet, but gets those that the worker has for it. */
+export const hasLocalPki = (host: EtcdHost, { pkiFrom }: PkiPlaces): boolean =>
+  pkiFrom !== '' && existsSync(localDirectory(host, pkiFrom))
 
 /** Returns a host's directory on the worker's machine. A relative path starts at the inventory. */
 const localDirectory = ({ name, context }: EtcdHost, pkiFrom: string): string =>

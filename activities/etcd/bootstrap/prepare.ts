@@ -5,11 +5,13 @@ import { hasUnit, readUnitProperty } from './unit.ts'
 import { newCluster, pkiInputs } from './inputs.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { noClusterYet, onMemberHosts } from './preconditions.ts'
-import { uploadPki } from './pki.ts'
+import { uploadPki, hasLocalPki } from './pki.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
-import { type EtcdHost, memberHosts, runScript } from '../host/etcd-host.ts'
+import { type EtcdHost, memberHosts, runScript, etcdHost } from '../host/etcd-host.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
+import { versionDirectory } from '../upgrade/can-stage.ts'
+import { clusterNamed } from '../../common/look-up.ts'
 
 export const bootstrapPrepare = defineAction({
   name: 'etcd.bootstrap.prepare',
@@ -46,9 +48,12 @@ export const bootstrapPrepare = defineAction({
     ),
   ],
   run: async ({ cluster, version, user, ...places }, context) => {
+    const spares = clusterNamed(context.inventory, cluster)
+      .spares.map((host) => etcdHost({ cluster, host }, context))
+      .filter((host) => hasLocalPki(host, places))
     const prepare = async (host: EtcdHost) => {
-      const { dataDir, walDir = '', config, binDir, versionsDir } = host.layout
-      const versioned = version === '' || versionsDir === undefined ? '' : `${versionsDir}/${version}`
+      const { dataDir, walDir = '', config, binDir } = host.layout
+      const versioned = version === '' || spares.includes(host) ? '' : versionDirectory(host, version)
       const words = [
         user || (await findCustomaryUser(host)),
         dataDir,
@@ -62,7 +67,9 @@ export const bootstrapPrepare = defineAction({
       if (places.pkiFrom !== '') await uploadPki(host, places, owner)
       return [host.name, owner] as const
     }
-    return { users: Object.fromEntries(await waitForAll(memberHosts(cluster, context).map(prepare))) }
+    return {
+      users: Object.fromEntries(await waitForAll([...memberHosts(cluster, context), ...spares].map(prepare))),
+    }
   },
 })
 

@@ -7,9 +7,10 @@ import { systemdUnitOf } from '../managers/systemd.ts'
 import { onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { memberHosts, runScript } from '../host/etcd-host.ts'
+import { etcdHost, runScript } from '../host/etcd-host.ts'
 import { succeeds } from '../host/ask.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
+import { clusterNamed, memberOn } from '../../common/look-up.ts'
 
 /** The directory for units of the administrator. Source: systemd.unit(5), "Unit File Load Path". */
 const directory = '/etc/systemd/system'
@@ -17,7 +18,7 @@ const directory = '/etc/systemd/system'
 export const bootstrapUnit = defineAction({
   name: 'etcd.bootstrap.unit',
   title: 'install a systemd unit for etcd',
-  doc: "Installs a systemd unit for etcd on every member's host that uses systemd and has no unit of that name. The unit restarts etcd after a failure and confines it to what it needs. Does not change an existing unit.",
+  doc: "Installs a systemd unit for etcd on every member's host, and every spare under `users`, that uses systemd and has no unit of that name. The unit restarts etcd after a failure and confines it to what it needs. Does not change an existing unit.",
   effect: 'change',
   subject: ['cluster'],
   input: newCluster.extend({
@@ -40,13 +41,15 @@ export const bootstrapUnit = defineAction({
   ],
   run: async ({ cluster, users }, context) => {
     const installed = await waitForAll(
-      unitsOf(cluster, context).map(async ({ host, unit, path, mark }) => {
-        const { name, remote, layout } = host
-        if (!(await succeeds(remote, 'test', '-e', mark)) && (await hasUnit(remote, unit))) return []
-        const stdin = unitText({ cluster, layout, user: users[name] || 'etcd' })
-        await runScript(host, installScript, ['unit', path, mark], { stdin })
-        return [name]
-      }),
+      unitsOf(cluster, context)
+        .filter(({ host }) => host.name in users || memberOn(host.cluster, host.name) !== undefined)
+        .map(async ({ host, unit, path, mark }) => {
+          const { name, remote, layout } = host
+          if (!(await succeeds(remote, 'test', '-e', mark)) && (await hasUnit(remote, unit))) return []
+          const stdin = unitText({ cluster, layout, user: users[name] || 'etcd' })
+          await runScript(host, installScript, ['unit', path, mark], { stdin })
+          return [name]
+        }),
     )
     return { installedOn: installed.flat() }
   },
@@ -71,9 +74,10 @@ export const bootstrapUnitRemove = defineAction({
   },
 })
 
-/** Returns the units of the members that use systemd. `mark` is a file that shows that this run installed the unit. */
+/** Returns the units of the hosts that use systemd. `mark` is a file that shows that this run installed the unit. */
 function unitsOf(cluster: string, context: ActionContext) {
-  return memberHosts(cluster, context).flatMap((host) => {
+  return Object.keys(clusterNamed(context.inventory, cluster).etcd).flatMap((name) => {
+    const host = etcdHost({ cluster, host: name }, context)
     const unit = systemdUnitOf(host.layout.service)
     const path = `${directory}/${unit}`
     return unit === undefined ? [] : [{ host, unit, path, mark: `${path}.quorate-${context.run.key}` }]

@@ -119,21 +119,18 @@ async function checkHost(
     () => readHostFacts(host, layout),
   )
   if ('difference' in facts) return [facts.difference]
-  const [service, settings, running, dirs, fenced, mounts, programs, versions, jobsEnd, next] =
-    await Promise.all([
-      asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
-      asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
-        readSettings(host, layout),
-      ),
-      readRunningSettings(host, layout.dataDir),
-      readDataDirectories(host, layout),
-      isFenced(host, layout.service),
-      readMounts(host, layout),
-      realPath(host, layout.binDir),
-      layout.versionsDir === undefined ? '' : realPath(host, layout.versionsDir),
-      jobsEndWithLink(host),
-      attempt(() => readNextVersion({ remote: host, layout })),
-    ])
+  const [service, settings, running, dirs, fenced, mounts, jobsEnd, next] = await Promise.all([
+    asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
+    asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
+      readSettings(host, layout),
+    ),
+    readRunningSettings(host, layout.dataDir),
+    readDataDirectories(host, layout),
+    isFenced(host, layout.service),
+    readMounts(host, layout),
+    jobsEndWithLink(host),
+    attempt(() => readNextVersion({ remote: host, layout })),
+  ])
   const config = 'value' in settings ? settings.value : undefined
   const judged = judgeHost({
     host: host.name,
@@ -149,7 +146,6 @@ async function checkHost(
     ...('value' in service && { service: service.value }),
     ...(fenced !== undefined && { fenced }),
     ...(mounts && { mounts }),
-    ...(layout.versionsDir !== undefined && { programs, versions }),
   })
   return [
     ...('difference' in service ? [service.difference] : []),
@@ -170,11 +166,6 @@ async function asked<Value>(
   return 'value' in answer
     ? answer
     : { difference: difference('inventory-unchecked', { host: host.name }, expected, answer.why, hint) }
-}
-
-async function realPath(host: RemoteHost, path: string): Promise<string> {
-  const { stdout } = await host.exec({ reads: true, argv: ['readlink', '-f', path], privileged: true })
-  return stdout.trim()
 }
 
 /** Checks the certificates in a member's settings. */

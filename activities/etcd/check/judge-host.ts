@@ -46,10 +46,6 @@ export interface CheckedHost {
   readonly service?: ServiceFacts
   /** True if etcd is fenced; missing if unknown. */
   readonly fenced?: boolean
-  /** Real path of binDir, without links; missing without a versionsDir. */
-  readonly programs?: string
-  /** Real path of versionsDir, without links; missing without a versionsDir. */
-  readonly versions?: string
   readonly dirs: DataDirectories
   /** The version that the service will start; "" if unknown. */
   readonly nextVersion: string
@@ -81,8 +77,8 @@ export function judgeHost(host: CheckedHost): readonly Difference[] {
 /** A difference without its host, or false if there is none. */
 type Found = Compared | false
 
-function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: CheckedHost): readonly Found[] {
-  const { binDir, versionsDir } = layout
+function ofAnyHost({ layout, facts, jobsEnd, dirs }: CheckedHost): readonly Found[] {
+  const { binDir } = layout
   const isInstalled = !bringsPrograms(layout)
   const missing = (['etcd', 'etcdctl'] as const).filter((name) => isInstalled && facts[name] === undefined)
   return [
@@ -102,13 +98,6 @@ function ofAnyHost({ layout, facts, programs, versions, jobsEnd, dirs }: Checked
       'the program is missing or does not run',
       'Install it, or correct binDir.',
     ]),
-    isInstalled &&
-      programs !== undefined &&
-      !programs.startsWith(`${versions}/`) && [
-        `a link from ${binDir} into ${versionsDir}`,
-        `it leads to ${programs || 'nothing'}`,
-        'Upgrades switch that link: create it, or correct binDir or versionsDir.',
-      ],
   ]
 }
 

@@ -8,8 +8,8 @@ import { movedUrls } from './listen-urls.ts'
 import { hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 import { initialClusterText, memberSettings } from './member-settings.ts'
 import { movedMemberUrls } from './member-urls.ts'
-import { readTlsSettings } from './certificates.ts'
-import { carriedOver, isTlsPath, usesTls } from './model-settings.ts'
+import { readTlsSettings, findExistingFiles } from './certificates.ts'
+import { carriedOver, isTlsPath, usesTls, renamedPath } from './model-settings.ts'
 import { type Mounts, readMounts, pathSeen, refuseUnknownMounts, findTlsPaths } from './mounts.ts'
 import { readOwnAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
@@ -75,7 +75,24 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
     token: asked.token || model?.settings.get('initial-cluster-token') || undefined,
   })
   const changes = { ...copied, ...owned, ...settings }
-  return { text: await editConfigText(to, { ...start, ...afterStop(to) }, changes), format, before }
+  const text = await editConfigText(to, { ...start, ...afterStop(to) }, changes)
+  return { text: start.of ? await withOwnEtcdctl(text, start.of, to) : text, format, before }
+}
+
+/**
+ * kubespray also keeps the variables of etcdctl in etcd's file. In a copy, they get the name and the address of the new host,
+ * unless only the former file exists there.
+ */
+async function withOwnEtcdctl(text: string, from: EtcdHost, to: EtcdHost): Promise<string> {
+  const values = /(?<=\bETCDCTL_\w+=["']?)[^\s"']+/g
+  const renamed = (value: string) => renamedPath(value, from, to)
+  const paths = (text.match(values) ?? []).filter(
+    (value) => value.startsWith('/') && value !== renamed(value),
+  )
+  const there = await findExistingFiles(to.remote, [...paths, ...paths.map(renamed)])
+  return text.replace(values, (value) =>
+    there.has(value) && !there.has(renamed(value)) ? value : renamed(value),
+  )
 }
 
 /** A recovery stops etcd before it changes settings, so the flags of the present process do not count. */
@@ -205,7 +222,10 @@ async function fromModel(copying: Copying): Promise<SettingChanges> {
       if (path !== undefined) return [flag, path]
       if (flag.startsWith('listen-'))
         return [flag, movedUrls(value, { from: model.of.layout, to: to.layout, bind }).join(',') || null]
-      return [flag, value]
+      return [
+        flag,
+        /^(log-outputs|host-whitelist|.*-instance-id)$/.test(flag) ? renamedPath(value, model.of, to) : value,
+      ]
     }),
   )
 }

@@ -12,6 +12,7 @@ import {
 } from './preconditions.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
+import { readOutput } from '../host/ask.ts'
 
 const written = z.strictObject({
   path: z.string().describe('The file'),
@@ -24,7 +25,7 @@ const settings = z
 export const configWrite = defineAction({
   name: 'etcd.config.write',
   title: "write etcd's configuration",
-  doc: "Writes the configuration of a member on a host, in the format that the inventory names: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file, or else from the file of `from`. Sets the name, the URLs, the initial cluster, and the directories of data and log as etcd there sees them. The URLs keep their schemes and further ports; the peer URLs are those of the member in the initial cluster. Copies from `from` the settings that must not differ between members. For a static pod on a host that has no certificates for etcd, lets kubeadm on a member's host make them. Keeps certificates, the token, all other settings and comments. Keeps a copy of the former file for etcd.config.restore.",
+  doc: "Writes the configuration of a member on a host, in the format that the inventory names: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file, or else from the file of `from`, with its mode and owner. Sets the name, the URLs, the initial cluster, and the directories of data and log as etcd there sees them. The URLs keep their schemes and further ports; the peer URLs are those of the member in the initial cluster. Copies from `from` the settings that must not differ between members. For a static pod on a host that has no certificates for etcd, lets kubeadm on a member's host make them. Keeps certificates, the token, all other settings and comments. Keeps a copy of the former file for etcd.config.restore.",
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject({
@@ -59,7 +60,13 @@ export const configWrite = defineAction({
       context.host,
     )
     if (missing) await makeCertificates(host, missing)
-    return write(host, text, before)
+    const isCopy = before === undefined && asked.from && host.layout.config.format !== 'manifest'
+    return write(
+      host,
+      text,
+      before,
+      isCopy ? await readRights(etcdHost({ ...asked, host: asked.from ?? '' }, context)) : '',
+    )
   },
 })
 
@@ -102,10 +109,18 @@ export const configRestore = defineAction({
   },
 })
 
-async function write(host: EtcdHost, text: string, before: string | undefined) {
+async function write(host: EtcdHost, text: string, before: string | undefined, rights = '') {
   if (host.layout.config.format === 'manifest') await writeManifest(host, { text, before })
-  else await runScript(host, writeScript, wordsFor(host), { stdin: text })
+  else await runScript(host, writeScript, wordsFor(host).toSpliced(3, 0, rights), { stdin: text })
   return { path: host.layout.config.path, changed: text !== before }
+}
+
+/** Returns the mode and the owner of a host's configuration, as `640 root:etcd`. The second form is that of BSD. */
+async function readRights({ remote, layout: { config } }: EtcdHost): Promise<string> {
+  const script = `stat -L -c '%a %U:%G' "$1" 2>/dev/null || stat -L -f '%Lp %Su:%Sg' "$1"`
+  return config.format === 'manifest'
+    ? ''
+    : (await readOutput(remote, config.path, script, [config.path])).trim()
 }
 
 /** Returns the arguments of both scripts: the file, its copy for this run, and a command that makes systemd reload its units. */

@@ -5,7 +5,7 @@ import { destinationOf } from '../../host/ssh/ssh-words.ts'
 import { type Answered, askHost } from './ask-host.ts'
 import { type AskedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
 import { type Discovery, discoveryOf } from './discovery.ts'
-import { logIn, type Trust } from './log-in.ts'
+import { loggingIn, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
 import type { Silent } from './remarks.ts'
 import {
@@ -55,13 +55,19 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
   const inTurn = turns()
   // Questions of several hosts must not mix.
   const confirm: Trust['confirm'] = (unknown) => inTurn(() => options.trust.confirm(unknown))
-  const asking: Asking = { ...options, trust: { ...options.trust, confirm }, silent: [], tried: new Set() }
+  const asking: Asking = {
+    ...options,
+    logIn: loggingIn({ ...options.trust, confirm }),
+    silent: [],
+    tried: new Set(),
+  }
   const users = usersOf(options.hosts)
   const named = await Promise.all(options.hosts.map((host, at) => wayOf(options, host, users[at])))
   const hosts: NamedHost[] = []
   try {
     await askAll(asking, hosts, named, true)
     if (hosts.length === 0) throw new ActionError(asking.silent.map(({ why }) => why).join('\n'))
+    if (clustersOf(hosts).length === 0) await askAll(asking, hosts, await knownMembers(options), false)
     for (let next = await othersOf(asking, hosts); next.length > 0; next = await othersOf(asking, hosts))
       await askAll(asking, hosts, next, false)
     return {
@@ -79,6 +85,17 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
   }
 }
 
+/** Hosts without etcd are named as spares of the cluster that the inventory has. */
+function knownMembers({ inventory, cluster }: DiscoverOptions): Promise<readonly SshRoute[]> {
+  const [only, another] = Object.values(inventory.clusters).filter(
+    ({ name, kind }) => kind === undefined && (cluster ?? name) === name,
+  )
+  const hosts = another ? [] : Object.values(only?.members ?? {})
+  return Promise.all(
+    hosts.flatMap((name) => inventory.hosts[name] ?? []).map((host) => knownRoute(inventory, host)),
+  )
+}
+
 /** Returns the user of each host: its own, or that of the host before it, so that `ops@h1 h2` works. */
 function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
   let user: string | undefined
@@ -86,6 +103,7 @@ function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
 }
 
 interface Asking extends DiscoverOptions {
+  readonly logIn: ReturnType<typeof loggingIn>
   /** Hosts that did not answer. */
   readonly silent: Silent[]
   /** The addresses of members whose hosts were asked. */
@@ -132,7 +150,7 @@ async function askAll(
     ways.map(async (way) => {
       asking.onProgress(`asking ${destinationOf(way.host)} …`)
       const answer = await attempt(async () => {
-        const session = await logIn(way, asking.trust)
+        const session = await asking.logIn(way)
         try {
           return await askHost(session)
         } catch (error) {

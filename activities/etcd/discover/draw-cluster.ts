@@ -50,10 +50,7 @@ export function drawCluster(
     ...seats.map(({ seat, on }) => ({ on, layout: layoutOfSeat(seat, cluster) })),
     ...free.map((host) => ({
       on: host.name,
-      layout: [
-        ...(spareEtcd(host, cluster)?.layout ?? []),
-        ...(described.has(host.name) ? [] : ownerFor(host, cluster)),
-      ],
+      layout: [...spareLayout(host, cluster), ...(described.has(host.name) ? [] : ownerFor(host, cluster))],
     })),
   ]
   const etcd = told.map(
@@ -78,6 +75,22 @@ const isFree = (host: AskedHost): boolean => !host.etcds.some((etcd) => isUsed(h
 /** A spare may have several service managers that could start etcd. One that members use counts. */
 const spareEtcd = ({ etcds }: AskedHost, cluster: SeenCluster) =>
   etcds.find(({ service }) => managersOf(cluster).has(service['manager'])) ?? etcds[0]
+
+/** A spare with the members' service and no URLs of its own gets its settings where they have theirs. */
+function spareLayout(host: AskedHost, cluster: SeenCluster): readonly Told[] {
+  const { layout = [], service, settings } = spareEtcd(host, cluster) ?? {}
+  const model = cluster.seats.find(
+    ({ etcd }) => JSON.stringify(etcd?.service) === JSON.stringify(service),
+  )?.etcd
+  if (
+    model === undefined ||
+    settings?.has('initial-advertise-peer-urls') !== false ||
+    service?.['manager'] !== 'systemd'
+  )
+    return layout
+  const isShared = ({ key }: Told) => key === 'config' || key === 'dataDir'
+  return [...layout.filter((one) => !isShared(one)), ...model.layout.filter(isShared)]
+}
 
 /** A spare has no data whose owner could be seen. Only a systemd unit and a static pod tell it too. */
 function ownerFor(host: AskedHost, cluster: SeenCluster): readonly Told[] {

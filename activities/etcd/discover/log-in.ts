@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt, InputError, RefusedError } from '../../common/failure.ts'
 import { LoginRefused } from '../../host/ssh/login.ts'
@@ -29,16 +30,40 @@ export interface Trust {
   confirm(unknown: UnknownHostKeyError): Promise<boolean>
 }
 
+/** What the logins of one discovery have found out. */
+interface Learnt {
+  refusals: number
+  /** The key file, or the other means, with which a login has worked. */
+  worked?: string
+}
+
+/** The third failure within some seconds would lock the user out, also at a bastion. Source: sshd_config(5), `PerSourcePenalties`. */
+const mostRefusals = 2
+
+/** Returns a function that logs in. Until one login has worked, each waits for the one before it, but not for a dead host. */
+export function loggingIn(trust: Trust): (way: SshRoute) => Promise<LoggedIn> {
+  const learnt: Learnt = { refusals: 0 }
+  let before: Promise<unknown> = Promise.resolve()
+  return (way) => {
+    const turn = before
+    const done = turn.then(() => logIn(way, trust, learnt))
+    const patience = (): unknown =>
+      learnt.worked ?? Promise.race([done.catch(() => undefined), sleep(3000, undefined, { ref: false })])
+    before = turn.then(patience)
+    return done
+  }
+}
+
 /**
  * Logs in to a host with ssh2, or else with `ssh`. A person is asked about a host key only if `ssh` does not know it
  * either. Throws the errors of `RemoteHost.exec`.
  */
-export async function logIn(way: SshRoute, trust: Trust): Promise<LoggedIn> {
-  if (way.host.ssh.openssh) return logInAs(way, way.host, true)
+async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<LoggedIn> {
+  if (way.host.ssh.openssh) return logInAs(way, way.host, true).finally(() => (learnt.worked ??= 'ssh'))
   for (const { ssh } of way.isKnown ? [way.host] : [way.host, ...Object.values(way.via)])
     if (ssh.openssh === undefined) await trust.ensureFile(ssh.knownHosts).catch(() => undefined)
   try {
-    return await withFirstKey(way)
+    return await withFirstKey(way, learnt)
   } catch (error) {
     if (
       way.fallback &&
@@ -52,28 +77,46 @@ export async function logIn(way: SshRoute, trust: Trust): Promise<LoggedIn> {
           throw failure
         },
       )
-      if (other) return other
+      if (other) {
+        learnt.worked ??= 'ssh'
+        return other
+      }
     }
-    if (error instanceof UnknownHostKeyError && (await trust.confirm(error))) return logIn(way, trust)
+    if (error instanceof UnknownHostKeyError && (await trust.confirm(error))) return logIn(way, trust, learnt)
     throw error
   }
 }
 
 /** The agent comes last, because a key file also serves a worker that has no agent. */
-async function withFirstKey(way: SshRoute): Promise<LoggedIn> {
+async function withFirstKey(way: SshRoute, learnt: Learnt): Promise<LoggedIn> {
   const { host, identities } = way
-  if (way.isKnown) return logInAs(way, host, true)
+  if (way.isKnown) return logInAs(way, host, true).finally(() => (learnt.worked ??= host.ssh.identity))
+  const all = [
+    ...(identities.length === 0 ? [host.ssh.identity] : identities),
+    ...(process.env['SSH_AUTH_SOCK'] ? ['agent'] : []),
+  ]
+  const hasSsh = way.fallback !== undefined && way.config?.problem === undefined
   let refusal: unknown
-  for (const identity of identities.length === 0 ? [host.ssh.identity] : identities) {
+  for (const identity of all.toSorted((a, b) => Number(b === learnt.worked) - Number(a === learnt.worked))) {
+    if (hasSsh && learnt.refusals >= mostRefusals && identity !== learnt.worked) break
     try {
-      return await logInAs(way, { ...host, ssh: { ...host.ssh, identity } }, false)
+      const session = await (identity === 'agent'
+        ? logInAs({ ...way, byAgent: true }, host, true)
+        : logInAs(way, { ...host, ssh: { ...host.ssh, identity } }, false))
+      learnt.worked = identity
+      return session
     } catch (error) {
       if (!isWrongKey(error)) throw error
-      refusal ??= error
+      if (error instanceof LoginRefused) learnt.refusals++
+      if (identity === 'agent' || refusal === undefined) refusal = error
     }
   }
-  if (!process.env['SSH_AUTH_SOCK']) throw refusal
-  return logInAs({ ...way, byAgent: true }, host, true)
+  throw (
+    refusal ??
+    new LoginRefused(
+      `${host.name} was asked only with ssh, because other hosts refused your keys. That login failed too.`,
+    )
+  )
 }
 
 /** True if another key may work. */

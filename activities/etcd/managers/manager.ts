@@ -45,7 +45,7 @@ export async function readServiceState(
   if (state) return state
   const output = stderr.trim() || stdout.trim()
   throw new ActionError(
-    `The status of etcd's service on ${host.name} is unknown: ${statusText} ended with exit code ${code}${output && ` (${output})`}. Correct etcd.service in the inventory.`,
+    `The status of etcd's service on ${host.name} is unknown: ${statusText} ended with exit code ${code}${output && ` (${output})`}. If etcd is not installed there, install its service, user and certificates as on the members, and do not start it. Otherwise correct etcd.service in the inventory.`,
   )
 }
 

@@ -220,9 +220,9 @@ describe('replace', () => {
     expect(problems).toEqual([])
     expect(steps.map(({ text }) => text)).toEqual([
       'replace etcd-3 (dead) on h3 by etcd-3 on s3: 4 to 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
-      'replace etcd-2 on h2 by s2 on s2: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
+      'replace etcd-2 on h2 by etcd-6 on s2: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
       'replace etcd-4 on h4 by etcd-4 on h4: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
-      'replace etcd-1 (the leader) on h1 by s1 on s1: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
+      'replace etcd-1 (the leader) on h1 by etcd-7 on s1: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
     ])
     expect({ lowest, margin }).toEqual({ lowest: 1, margin: 2 })
   })
@@ -313,4 +313,19 @@ test.each<[string, string, Partial<MembershipRequest>]>([
     ...more,
   }
   expect(planMembers({ ...given, etcd }, seen(kinds), asked).steps[0]?.name).toBe('s1')
+})
+
+test.each([
+  ['replace', 'Lvv', ['s1', 'h1', 'h2'], 'etcd-1>etcd-4 etcd-2>etcd-5 etcd-3>etcd-6'],
+  ['move', 'Lvv', ['h2', 'h3', 's1'], 'etcd-3>etcd-3 etcd-2>etcd-2 etcd-1>etcd-1'],
+  ['replace', 'Lvd', ['h2', 'h3', 's1'], 'etcd-3>etcd-3 etcd-2>etcd-4 etcd-1>etcd-5'],
+  ['replace', 'Lvv', ['h2', 'h1', 's1'], 'h1 already runs etcd-1.'],
+  ['replace', 'Lvd', ['s1', 's2', 'h1'], 'h1 already runs etcd-1.'],
+] as const)('%s of %s to %j uses the hosts that become free', (change, kinds, hosts, expected) => {
+  const { problems, steps } = plan(kinds, {
+    change,
+    members: ['etcd-1', 'etcd-2', 'etcd-3'],
+    hosts: [...hosts],
+  })
+  expect(problems[0] ?? steps.map(({ member, name }) => `${member}>${name}`).join(' ')).toBe(expected)
 })

@@ -76,26 +76,44 @@ function todoFor(cluster: Cluster, seen: Inspection, asked: MembershipRequest): 
     }
     case 'replace':
     case 'move': {
-      const turns = views.flatMap((view, at) => {
-        const host = asked.hosts[at] ?? ''
-        return view
-          ? [{ view, host, name: asked.names[at] || nameAfter(cluster, view, host, asked.change) }]
-          : []
-      })
-      return inOrder(turns)
+      const turns = views.flatMap((view, at) =>
+        view ? [{ view, host: asked.hosts[at] ?? '', name: asked.names[at] ?? '' }] : [],
+      )
+      let fresh = 0
+      return afterVacating(inOrder(turns), asked.change).map((turn) => ({
+        ...turn,
+        name:
+          turn.name ||
+          (keepsName(cluster, turn, asked.change)
+            ? turn.view.name
+            : nextName(cluster, seen, turn.host, fresh++)),
+      }))
     }
   }
 }
 
-/** Returns the name of a new member. It may reuse the old member's name if that one is removed first. */
-function nameAfter(
-  cluster: Cluster,
-  { name, healthy, host: from }: MemberView,
-  host: string,
-  change: MembershipRequest['change'],
-): string {
-  if (change === 'move' || from === host) return name
-  return healthy || isNamedAfterHost(cluster, host) ? host : name
+type Turn = MemberChange & { readonly view: MemberView }
+
+/** A new member takes the name of one that is removed first, unless that is the name of the former host. */
+const keepsName = (cluster: Cluster, { view, host }: Turn, change: MembershipRequest['change']): boolean =>
+  change === 'move' ||
+  view.host === host ||
+  !(view.healthy || view.name === view.host || isNamedAfterHost(cluster, host))
+
+/** Lets a member that takes the host of another follow that one. Members that wait for each other keep their order. */
+function afterVacating(turns: readonly Turn[], change: MembershipRequest['change']): readonly Turn[] {
+  const isFree = (turn: Turn) => !turns.some((other) => other !== turn && other.view.host === turn.host)
+  // The successors of dead members join before a living member leaves.
+  const next = turns.find((turn) => isFree(turn) || (change === 'replace' && !turn.view.healthy))
+  return next
+    ? [
+        next,
+        ...afterVacating(
+          turns.filter((turn) => turn !== next),
+          change,
+        ),
+      ]
+    : turns
 }
 
 /** kubeadm names each member after its node. Source: kubeadm, `getEtcdCommand` in app/phases/etcd/local.go. */
@@ -106,7 +124,7 @@ const isNamedAfterHost = ({ etcd }: Cluster, host: string): boolean =>
  * Orders the changes: dead members first, because they weaken the quorum; the leader last, so that it changes only
  * once.
  */
-function inOrder(turns: readonly (MemberChange & { readonly view: MemberView })[]): readonly MemberChange[] {
+function inOrder(turns: readonly Turn[]): readonly Turn[] {
   return turns.toSorted((a, b) => rank(a.view) - rank(b.view) || (a.view.name < b.view.name ? -1 : 1))
 }
 
@@ -292,9 +310,18 @@ function hostProblems(
 ): readonly string[] {
   const paired = change === 'replace' || change === 'move'
   const unequal = paired && named.length !== hosts.length
-  const ownHost = (member: string, host: string) =>
-    change === 'replace' && todo.some(({ view, host: to }) => view?.name === member && to === host)
-  const taken = Object.entries(members).filter(([member, on]) => hosts.includes(on) && !ownHost(member, on))
+  const isVacated = (member: string, host: string): boolean => {
+    const [leaves, comes] = [
+      todo.findIndex(({ view }) => view?.name === member),
+      todo.findIndex((turn) => turn.host === host),
+    ]
+    return (
+      paired &&
+      leaves >= 0 &&
+      (leaves < comes || (change === 'replace' && (leaves === comes || !todo[leaves]?.view?.healthy)))
+    )
+  }
+  const taken = Object.entries(members).filter(([member, on]) => hosts.includes(on) && !isVacated(member, on))
   return problemsOf(
     unequal && `There are ${named.length} members and ${hosts.length} hosts. Name one host for each member.`,
     taken.map(([member, on]) => `${on} already runs ${member}.`),

@@ -1,5 +1,6 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
 import { list, message, sentences, they } from './finding.ts'
+import { listed } from '../../../dsl/util/near.ts'
 
 type Host = { readonly host: string }
 type Hosts = readonly string[]
@@ -126,6 +127,16 @@ export const ofHosts = {
         `${e.member} on ${e.host} needed ${(e.answerMs / 1000).toFixed(1)} s to answer. That host, the network or the worker is slow.`,
         e.figures.length > 0 && `Since its start etcd has counted: ${list(e.figures)}.`,
       ),
+  ),
+  'old-private-keys': message(
+    'Runs have left private keys that etcd no longer uses.',
+    ({ paths }: { paths: readonly string[] }) =>
+      `Former private keys are still on the hosts: ${listed(paths, 3)}.`,
+  ),
+  'unencrypted-snapshots': message(
+    'A restore has left unencrypted snapshots.',
+    ({ paths }: { paths: readonly string[] }) =>
+      `Unencrypted snapshots of a restore are still on the hosts: ${listed(paths, 3)}.`,
   ),
   'clocks-differ': message(
     'The clocks of two hosts are more than a second apart.',

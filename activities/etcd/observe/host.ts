@@ -24,6 +24,8 @@ import { readDatabase } from '../restore/read-database.ts'
 import { urlsIn } from '../settings/urls.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
+import { type LeftoverPlaces, readLeftovers } from '../leftovers/read.ts'
+import { ownDirectory } from '../backup/store.ts'
 
 type Facts = Partial<ObservedHost>
 
@@ -48,19 +50,22 @@ export async function observeHost(
   const asked = asksEtcd
     ? attempt(() => context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
     : undefined
+  const settings = readSettings(host, layout)
   const checks: Readonly<Record<string, () => Promise<Facts>>> = {
     service: () => readService(host, layout),
     log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
     data: () => readData(host, layout),
     version: async () => ({ version: await readNextVersion({ remote: host, layout }) }),
     disk: () => readDisks(host, layout),
-    settings: () => readConfiguration(host, layout),
+    settings: async () => readConfiguration(host, layout, await settings),
     ...(details
       ? {
           database: async () => ({
             databaseBytes: (await measureSize(host, `${layout.dataDir}/member/snap/db`)) ?? -1,
           }),
           clock: () => readClock(host),
+          leftovers: async () =>
+            readSecrets(host, cluster, { layout, settings: await settings.catch(() => undefined) }),
         }
       : { owner: async () => ({ owner: await readOwner(host, layout) }) }),
   }
@@ -129,8 +134,24 @@ async function readClock(host: RemoteHost): Promise<Facts> {
   return { clockOffsetMs: ms, clockWithinMs: Math.ceil(withinMs) }
 }
 
-async function readConfiguration(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
-  const settings = await readSettings(host, layout)
+/** The snapshot of a survivor lies among the backups, and is no more exposed than unencrypted ones. */
+async function readSecrets(host: RemoteHost, { backup }: Cluster, places: LeftoverPlaces): Promise<Facts> {
+  const { entries, marked } = await readLeftovers(host, places)
+  const isPlainAnyway = (path: string) => !backup?.recipients?.length && path.startsWith(ownDirectory(host))
+  return {
+    secrets: entries.flatMap(({ kind, path, run, isUsed }) =>
+      (kind === 'key' || kind === 'snapshot') && !isUsed && !marked.includes(run) && !isPlainAnyway(path)
+        ? [{ kind, path }]
+        : [],
+    ),
+  }
+}
+
+async function readConfiguration(
+  host: RemoteHost,
+  layout: EtcdLayout,
+  settings: LeftoverPlaces['settings'],
+): Promise<Facts> {
   if (settings === undefined) return {}
   const [files, walElsewhere] = await Promise.all([
     readCertificates(host, layout, settings),

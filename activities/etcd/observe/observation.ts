@@ -153,6 +153,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   /** Why the data could not be read, which says nothing about it. */
   readonly dataError: string
   readonly leaderLostAt: string
+  /** The private keys and unencrypted snapshots that ended runs have left. */
+  readonly secrets: readonly { readonly kind: 'key' | 'snapshot'; readonly path: string }[]
   /** The checks that failed, one sentence each. */
   readonly unknown: readonly string[]
 }
@@ -169,6 +171,7 @@ export const unknownHost: ObservedHost = {
   service: 'unknown',
   lastStart: unknownExit('Its log was not read.'),
   leaderLostAt: '',
+  secrets: [],
   version: '',
   fenced: false,
   fencedBy: '',

@@ -576,3 +576,9 @@ test('a line of the log has its own time, and a remedy has alternatives', () => 
     'quorate run etcd-remove-member -c demo -i member=etcd-2',
   ])
 })
+
+test('a former private key is upkeep, with a clean-up of keys alone', () => {
+  expect(findingsOf({ host: { h2: { secrets: [{ kind: 'key', path: '/pki/old' }] } } })).toMatchObject([
+    { code: 'old-private-keys', severity: 'upkeep', remedy: { inputs: { kinds: 'key', olderThan: '0s' } } },
+  ])
+})

@@ -2,7 +2,7 @@ import { byPerson, explain, type RuleFinding, found, type FindingContext } from 
 import type { Finding } from '../messages/finding.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeDisks, judgeHosts, judgeNextStart } from './hosts.ts'
+import { judgeDisks, judgeHosts, judgeLeftovers, judgeNextStart } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
 import { judgePeering } from './peers.ts'
@@ -46,6 +46,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
     ...judgeSpace(seen),
     ...judgeVersions(seen),
     ...judgeSize(seen),
+    ...judgeLeftovers(seen),
   ]
 }
 

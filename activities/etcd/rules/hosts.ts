@@ -132,6 +132,17 @@ export function judgeDisks({ hosts, databases, etcd }: Observation): readonly Ru
   })
 }
 
+export const judgeLeftovers = ({ hosts }: Observation): readonly RuleFinding[] =>
+  (['key', 'snapshot'] as const).flatMap((kind) => {
+    const paths = hosts.flatMap(({ host, secrets }) =>
+      secrets.filter((one) => one.kind === kind).map(({ path }) => `${host}:${path}`),
+    )
+    const remedy = run('etcd-clean-up', { kinds: kind, olderThan: '0s' })
+    return paths.length > 0
+      ? [upkeep(found(kind === 'key' ? 'old-private-keys' : 'unencrypted-snapshots', { paths }, remedy))]
+      : []
+  })
+
 function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
   const known = hosts
     .filter(({ clockWithinMs }) => clockWithinMs >= 0)

@@ -3,21 +3,25 @@ import { listedMembers } from '../inspect/assess.ts'
 import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
+import { alignedLines } from '../../../dsl/util/text.ts'
 
 /** Their members serve old connections only. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
-export function summaryOf({ cluster, etcd, quorum, running }: Observation): string {
+export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation): string {
   const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
   const listed = listedMembers(etcd)
   const gone = etcd.members.length - listed.length
   const unseen = listed.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
+  const { host = '' } = etcd.byName[etcd.leader] ?? {}
+  // A member keeps its name when it moves, and that may be the name of a host.
+  const on = host !== etcd.leader && hosts.some((one) => one.host === etcd.leader) ? ` (on ${host})` : ''
   const nobody = quorum.lost === 'yes' ? 'nobody leads' : 'no leader is known'
-  const leads = etcd.leader === '' ? nobody : `${etcd.leader} leads (term ${etcd.raftTerm})`
+  const leads = etcd.leader === '' ? nobody : `${etcd.leader}${on} leads (term ${etcd.raftTerm})`
   const margin =
     etcd.margin < 0
       ? `fewer are known to be healthy than the quorum of ${etcd.quorum}`
@@ -143,13 +147,5 @@ export function networkLines({ ways }: Observation): string[] {
   )
 }
 
-/** Formats a table. Two spaces separate the columns. */
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  const widths = head.map((title, at) => Math.max(...[head, ...rows].map((row) => (row[at] ?? title).length)))
-  return [head, ...rows].map((row) =>
-    row
-      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  )
-}
+const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
+  alignedLines([head, ...rows])

@@ -1,7 +1,6 @@
 import { join } from 'node:path'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
-import { RefusedError } from '../../common/failure.ts'
+import { type Answer, no, unlessProblems } from '../../common/answer.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { readImage, findPresentImage, isPod } from './pod-image.ts'
 import {
@@ -12,6 +11,7 @@ import {
   type StagedPrograms,
 } from './programs.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
+import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
 
 export interface ProgramSource {
   /** On the worker's machine. */
@@ -37,24 +37,12 @@ export async function findProgramSource(
   return programs && { directory, programs }
 }
 
-/** Returns the directory for the programs of a version. Throws `RefusedError` if the host has no `versionsDir`. */
-export function versionDirectory(host: EtcdHost, version: string): string {
-  const named = hasVersionsDir(host)
-  if (named.is === 'yes') return `${host.layout.versionsDir}/${version}`
-  throw new RefusedError(named.why, { precondition: 'programs-obtainable' })
-}
-
-export function hasVersionsDir({ name, layout }: Pick<EtcdHost, 'name' | 'layout'>): Answer {
-  if (layout.versionsDir !== undefined) return yes
-  return no(
-    `The inventory has no versionsDir for ${name}. Set it under \`etcd\`: a directory with one subdirectory for each version, one of which ${layout.binDir} links to.`,
-  )
-}
+export const versionDirectory = ({ layout }: Pick<EtcdHost, 'layout'>, version: string): string =>
+  `${versionsDirOf(layout)}/${version}`
 
 /** Answers whether a host has the programs of a version or can get them. Only a pull shows whether a registry has an image. */
 export async function canStage(staging: Staging): Promise<Answer> {
-  const { remote, layout, version, source } = staging
-  if (layout.versionsDir === undefined) return hasVersionsDir(staging)
+  const { remote, version, source } = staging
   const directory = versionDirectory(staging, version)
   // This throws unless a manifest names a version and the container runtime answers.
   if (isPod(staging)) await readImage(remote, (await findPresentImage(staging)).image, version)

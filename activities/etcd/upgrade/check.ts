@@ -11,6 +11,7 @@ import { canSwitch } from './switch.ts'
 import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { inspectMembers } from './members-now.ts'
+import { variableOf } from '../settings/settings-text.ts'
 
 export const binaryCheck = defineAction({
   name: 'etcd.binary.check',
@@ -46,7 +47,7 @@ export async function checkMembers(context: ActionContext, cluster: string, want
 
 /**
  * Checks whether a host can be switched to a version, and whether that accepts its settings if it is staged. `refused` are
- * the obstacles, and `ignored` the settings whose names have changed, one sentence each.
+ * the obstacles, and `ignored` the settings that were renamed or dropped, one sentence each.
  */
 async function checkSettings(host: EtcdHost, version: string) {
   const { name, remote, layout } = host
@@ -66,11 +67,17 @@ async function checkSettings(host: EtcdHost, version: string) {
       !ignored &&
       `On ${name}, etcd ${version} does not accept --${flag}=${value}: ${why}. ${instead.get(flag) ?? 'Remove it from the configuration first.'}`,
   )
+  const dropped = tried.filter(({ flag, ignored }) => ignored && !instead.has(flag))
+  // Variables such as ETCD_VERSION have never been settings.
+  const neverKnown =
+    dropped.length > 0
+      ? await findRefusedSettings(remote, `${layout.binDir}/etcd`, dropped).catch(() => dropped)
+      : []
   const ignored = tried
-    .filter((setting) => setting.ignored && instead.has(setting.flag))
+    .filter((setting) => setting.ignored && !neverKnown.some(({ flag }) => flag === setting.flag))
     .map(
-      ({ flag, value }) =>
-        `On ${name}, etcd ${version} ignores ${flag}=${value} in the configuration. ${instead.get(flag)}`,
+      ({ flag, value, way }) =>
+        `On ${name}, etcd ${version} ignores ${way === 'variable' ? variableOf(flag) : flag}=${value} in the configuration. ${instead.get(flag) ?? 'Remove it after the upgrade.'}`,
     )
   return { staged, settings, refused: problemsOf(elsewhere, switchable, refused), ignored }
 }

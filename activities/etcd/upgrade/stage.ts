@@ -49,7 +49,7 @@ export const binaryStage = defineAction({
     {
       name: 'programs-obtainable',
       requires:
-        "Each host has a versionsDir. The version is there and equals the worker's, or the worker has it and the host has room for it, or it comes from an image.",
+        "The version is on each host and equals the worker's, or the worker has it and the host has room for it, or it comes from an image.",
       inputs: ['cluster', 'version', 'hosts'],
       check: async (asked, context) =>
         allOf(await waitForAll((await planStaging(asked, context)).map(canStage))),
@@ -152,7 +152,7 @@ async function upload(staging: Staging, source: ProgramSource, directory: string
  * machine may do so at any moment. A plain `mv` would then move into it; -T (GNU, busybox) fails instead.
  */
 const placeScript = String.raw`
-[ ! -e "$1" ] || chmod 0755 "$1" || exit 1
+[ ! -e "$1" ] || { chmod 0755 "$1" && : >"$1/.quorate-staged"; } || exit 1
 mv -T "$1" "$2" 2>/dev/null && exit 0
 [ ! -e "$2/etcd" ] || { rm -rf "$1"; exit 0; }
 [ ! -e "$2" ] || rmdir "$2" || { echo "$2 exists already and is not empty" >&2; exit 80; }

@@ -28,6 +28,11 @@ if [ -L "$bin" ] || [ ! -e "$bin" ]; then
 else
   for program in etcd etcdctl etcdutl; do
     [ -e "$version/$program" ] || continue
+    # An update of Debian's package would replace the link, perhaps by a version that cannot read the data.
+    if [ ! -L "$bin/$program" ] && dpkg-query --search "$bin/$program" >/dev/null 2>&1 &&
+      [ "$(dpkg-divert --truename "$bin/$program")" = "$bin/$program" ]; then
+      dpkg-divert --quiet --local --no-rename --divert "$bin/$program.quorate-packaged" --add "$bin/$program" || exit 1
+    fi
     point "$bin/$program" "$version/$program" || { echo "$bin/$program could not be replaced" >&2; exit 1; }
   done
 fi

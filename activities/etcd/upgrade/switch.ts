@@ -7,7 +7,7 @@ import { ActionError } from '../../common/failure.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { readEtcdProgram } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
-import { hasVersionsDir, versionDirectory } from './can-stage.ts'
+import { versionDirectory } from './can-stage.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
 import { imageAllows, readNextVersion } from './next-version.ts'
@@ -18,7 +18,7 @@ import { succeeds } from '../host/ask.ts'
 export const binarySwitch = defineAction({
   name: 'etcd.binary.switch',
   title: 'switch to another version of the programs',
-  doc: "Makes a host's binDir provide a staged version. If binDir is a link, it then points to VERSIONSDIR/VERSION; otherwise each program in it becomes a link to the staged one. For a static pod, the manifest gets the image of that version. Keeps the former links or programs for etcd.binary.restore. A running etcd is not affected; the next start uses the new version.",
+  doc: "Makes a host's binDir provide a staged version. If binDir is a link, it then points to VERSIONSDIR/VERSION; otherwise each program in it becomes a link to the staged one. For a static pod, the manifest gets the image of that version. Diverts a program of a Debian package, so that an update of the package leaves the link alone. Keeps the former links or programs for etcd.binary.restore. A running etcd is not affected; the next start uses the new version.",
   effect: 'change',
   subject: ['host', 'version'],
   input: onHostInput.extend({
@@ -37,7 +37,7 @@ export const binarySwitch = defineAction({
     {
       name: 'programs-replaceable',
       requires:
-        'The host has a versionsDir and a writable binDir, or a manifest whose image names a version and whose probes the new one answers. A container has an image of that version.',
+        'The host has a writable binDir, or a manifest whose image names a version and whose probes the new one answers. A container has an image of that version.',
       inputs: ['cluster', 'host', 'version'],
       check: (asked, context) => canSwitch(etcdHost(asked, context), asked.version),
     },
@@ -67,12 +67,11 @@ export const binarySwitch = defineAction({
 
 /** Answers whether a host can be switched to another version, once that is staged. */
 export async function canSwitch(host: EtcdHost, version: string): Promise<Answer> {
-  const { binDir, versionsDir, service } = host.layout
+  const { binDir, service } = host.layout
   const ofImage = serviceManager(service).hasFixedImage
     ? imageAllows(host, await readNextVersion(host), version)
     : yes
   if (ofImage.is !== 'yes') return ofImage
-  if (versionsDir === undefined) return hasVersionsDir(host)
   if (isPod(host)) return canSwitchImage(host, version)
   const directory = (await succeeds(host.remote, 'test', '-L', binDir)) ? dirname(binDir) : binDir
   return hasRoom(host.remote, [{ directory, what: 'a link to etcd', bytes: 1 }])
@@ -123,5 +122,6 @@ bin=$1; mark=quorate-$2
 for one in "$bin" "$bin/etcd" "$bin/etcdctl" "$bin/etcdutl"; do
   [ -e "$one.$mark" ] || [ -L "$one.$mark" ] || continue
   replace "$one.$mark" "$one" || { echo "$one could not be put back" >&2; exit 1; }
+  [ -L "$one" ] || ! dpkg-divert --truename "$one" 2>/dev/null | grep -q quorate-packaged || dpkg-divert --quiet --no-rename --remove "$one"
 done
 `

@@ -6,7 +6,7 @@ import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
-import { JobFailed, runJob, whyFull } from './job.ts'
+import { JobFailed, NotKept, runJob, whyFull } from './job.ts'
 import { type SshChannel, ConnectionLost, type ConnectSettings } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
@@ -71,7 +71,7 @@ export interface Hosts {
 export function createHosts(inventory: Inventory, options: HostsOptions = {}): Hosts {
   const { reconnectMs = 60_000, ...connecting } = options
   const pool = new ConnectionPool(inventory, connecting)
-  const shared: Shared = { pool, reconnectMs, workDirs: new Map() }
+  const shared: Shared = { pool, reconnectMs, workDirs: new WeakMap() }
   const recent: RecentFailures = new Map()
   return {
     ownHost: (name, current) => ownHost(pool, current, hostNamed(inventory, name), recent),
@@ -91,8 +91,8 @@ export function atAddress(inventory: Inventory, name: string, address: string): 
 interface Shared {
   readonly pool: ConnectionPool
   readonly reconnectMs: number
-  /** One promise per host. It resolves once the work directory exists and is writable. */
-  readonly workDirs: Map<string, Promise<void>>
+  /** Resolves once the work directory of a connection's host exists and is writable. */
+  readonly workDirs: WeakMap<Connection, Promise<void>>
 }
 
 export class SshHost implements RemoteHost {
@@ -130,20 +130,31 @@ export class SshHost implements RemoteHost {
     const request = { key, argv, stdin: command.stdin ?? '', repeated, reconnectMs, attempt }
     return this.#observed({ kind: 'job', host: this.name, argv, key }, async () => {
       await this.#ownWorkDir()
-      return runJob(this, request, options)
+      return runJob(this, request, options).catch(async (error: unknown) => {
+        if (!(error instanceof NotKept && this.host.ssh.sudo)) throw error
+        // Somebody may have removed the directory.
+        await this.#makeWorkDir()
+        return runJob(this, request, options)
+      })
     })
   }
 
   /** Creates the work directory through sudo, because the SSH user may not write to its parent, such as /var/lib. */
-  #ownWorkDir(): Promise<void> {
-    if (!this.host.ssh.sudo) return Promise.resolve()
-    const { workDirs } = this.#shared
-    const known = workDirs.get(this.name)
-    if (known) return known
-    const made = this.#makeWorkDir()
-    workDirs.set(this.name, made)
-    made.catch(() => workDirs.delete(this.name))
-    return made
+  async #ownWorkDir(): Promise<void> {
+    const { pool, workDirs } = this.#shared
+    // `runJob` waits for a host that is away, and reports it.
+    const connection =
+      this.host.ssh.sudo &&
+      (await pool.connection(this.name).catch((error: unknown) => {
+        if (this.#scope.repeated !== true && !(error instanceof ConnectionLost)) throw error
+      }))
+    if (!connection) return
+    const made = workDirs.get(connection) ?? this.#makeWorkDir()
+    workDirs.set(connection, made)
+    await made.catch((error: unknown) => {
+      workDirs.delete(connection)
+      throw error
+    })
   }
 
   async #makeWorkDir(): Promise<void> {

@@ -206,7 +206,7 @@ const stdinIncomplete = 92
 const claimFailed = 93
 
 /** The host cannot store the job's files, so it never ran the job. */
-class NotKept extends ActionError {}
+export class NotKept extends ActionError {}
 
 function startFailure(host: JobHost, ran: SshResult): string {
   const said = ran.stderr.trim()

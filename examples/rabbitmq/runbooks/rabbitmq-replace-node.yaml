@@ -69,9 +69,12 @@ steps:
         with:
           env:
             NODE: ${{ steps.new.self }}
+          stopOnError: true
           run: |
             rabbitmq-queues shrink "$NODE" --errors-only
-            rabbitmqctl stop_app && rabbitmqctl reset && rabbitmqctl start_app
+            rabbitmqctl stop_app
+            rabbitmqctl reset
+            rabbitmqctl start_app
 
   - id: replicas
     name: '${{ steps.new.self }}: add a replica of every quorum queue'

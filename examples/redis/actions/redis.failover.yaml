@@ -14,6 +14,7 @@ inputs:
 # After SENTINEL FAILOVER alone, the former primary acknowledges writes that are then lost.
 # https://redis.io/docs/latest/commands/client-pause/
 # https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#sentinel-commands
+stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD"
   ask() { timeout 5 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" | tr -d '\r'; }

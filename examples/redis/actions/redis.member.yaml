@@ -16,6 +16,7 @@ outputs:
   why: { description: Why it is not healthy }
   version: { description: The version of Redis }
 # The fields: https://redis.io/docs/latest/commands/info/
+stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD" LC_ALL=C
   ask() { timeout 4 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" 2>&1 | tr -d '\r'; }

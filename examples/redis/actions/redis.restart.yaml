@@ -8,5 +8,6 @@ timeout: 10m
 inputs:
   cluster: { description: The cluster }
   host: { description: The host of the server }
+stopOnError: true
 run: |
-  sh -c "${INVENTORY_CLUSTER_VAR_RESTART:-systemctl restart redis-server.service}"
+  sh -ec "${INVENTORY_CLUSTER_VAR_RESTART:-systemctl restart redis-server.service}"

@@ -13,6 +13,7 @@ outputs:
   spare: { type: boolean, description: Clients can write without the server }
   why: { description: Why not }
 # min-replicas-to-write: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
+stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD"
   sentinel() {

@@ -1,0 +1,141 @@
+import { readFile } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { z } from 'zod'
+import { isLoopback } from '../../dsl/util/address.ts'
+import { elapsed } from '../../dsl/util/duration.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { no, yes } from '../common/answer.ts'
+import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
+import { hostNamed } from '../common/look-up.ts'
+import { type ActionContext, defineAction, type Precondition } from '../engine/action/action.ts'
+import { jobKey } from '../engine/action/job-key.ts'
+import { forgetJob } from '../host/ssh/forget-job.ts'
+import { JobFailed, jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
+import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
+import { disruptInput } from './command-input.ts'
+
+/** Linux chooses this ID anew at each boot, and so does systemd-nspawn for a container. Source: random(4). */
+const bootIdFile = '/proc/sys/kernel/random/boot_id'
+
+const rebootable: Precondition<{ readonly host: string }> = {
+  name: 'host-rebootable',
+  requires: "The host runs Linux and at most one member, and is not a lab host on the worker's machine.",
+  inputs: ['host'],
+  async check({ host }, context) {
+    const { hosts, clusters } = context.inventory
+    const { address, ssh } = hostNamed(context.inventory, host)
+    const members = Object.values(clusters).flatMap(({ name, members: all }) =>
+      Object.entries(all).flatMap(([member, on]) =>
+        hosts[on]?.address === address && hosts[on].ssh.port === ssh.port && hosts[on].ssh.via === ssh.via
+          ? [`${member} of ${name}`]
+          : [],
+      ),
+    )
+    if (members.length > 1)
+      return no(
+        `${host} runs ${members.join(' and ')}. A reboot would stop them all, and the guard can check only one.`,
+      )
+    const { now } = await readBoots(context.host(host), context)
+    if (now === '') return no(`${host} has no ${bootIdFile}, so a reboot could not be detected.`)
+    const own = await readFile(bootIdFile, 'utf8').catch(() => '')
+    return isLoopback(address) && own.trim() === now
+      ? no(`${host} is the worker's own machine, which Quorate does not reboot.`)
+      : yes
+  },
+}
+
+export const hostReboot = defineAction({
+  name: 'host.reboot',
+  title: 'reboot the host, and wait until it is back',
+  doc: 'Reboots a host, and waits until it accepts SSH logins with a new boot ID. It reboots once, even if the worker fails meanwhile. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Services may still be starting afterwards, so add a gate.',
+  effect: 'disrupt',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    host: z.string().describe('The host'),
+    ...disruptInput,
+    run: z
+      .array(z.string())
+      .min(1)
+      .default(['reboot'])
+      .describe('The program that reboots the host, and its arguments'),
+  }),
+  output: z.strictObject({ bootId: z.string().describe('The ID of the new boot') }),
+  example: { cluster: 'demo', host: 'host-1' },
+  timeoutMs: 20 * 60_000,
+  oneChange: true,
+  preconditions: [rebootable],
+  disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
+  // The worker before this one may have died while the host was down.
+  probe: async ({ host }, context) => {
+    const remote = context.host(host)
+    const { before, now } = await (context.isRepeated
+      ? awaitBoots(remote, context, () => true)
+      : readBoots(remote, context))
+    return before !== '' && before !== now ? { bootId: now } : undefined
+  },
+  run: async ({ host, run }, context) => {
+    const [remote, key] = [context.host(host), jobKey(context)]
+    const command = {
+      argv: ['sh', '-c', rebootScript, 'reboot', noteOf(remote, context), ...run],
+      shown: run,
+    }
+    await remote.job(key, command, { signal: context.signal }).catch((error: unknown) => {
+      // The shutdown may end the job or the connection first.
+      if (!(error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code > 128)))
+        throw error
+    })
+    // A plan ends here.
+    if (remote.readFrom) return { bootId: '' }
+    const { before, now } = await awaitBoots(remote, context, (boots) => boots.before !== boots.now)
+    if (before !== '' && before !== now) return { bootId: now }
+    await forgetJob(remote, key)
+    throw new ActionError(`${host} has not rebooted. Check that "${run.join(' ')}" reboots it, then retry.`)
+  },
+})
+
+/** Arguments: the file for the present boot ID, the command. */
+const rebootScript = `cat ${bootIdFile} >"$1" && sync && shift && exec "$@"`
+
+const noteOf = (host: RemoteHost, context: ActionContext): string =>
+  `${jobsDirectory(host)}/${jobDirectory(jobKey(context))}/boot`
+
+/** `before` is "" until the step has begun on the host. */
+async function readBoots(host: RemoteHost, context: ActionContext) {
+  const argv = [
+    'sh',
+    '-c',
+    `echo "$(cat "$1" 2>/dev/null) $(cat ${bootIdFile} 2>/dev/null)"`,
+    'boot',
+    noteOf(host, context),
+  ]
+  const exited = await host.exec({ reads: true, privileged: true, argv })
+  if (exited.code !== 0)
+    throw new ActionError(`The boot ID of ${host.name} could not be read: ${whyFailed(exited)}.`)
+  const [before = '', now = ''] = exited.stdout.trimEnd().split(' ')
+  return { before, now }
+}
+
+type Boots = Awaited<ReturnType<typeof readBoots>>
+
+/** Returns the first answer that `isFinal` accepts, or the last one before the step times out. */
+async function awaitBoots(
+  host: RemoteHost,
+  context: ActionContext,
+  isFinal: (boots: Boots) => boolean,
+): Promise<Boots> {
+  const patienceMs = context.timeoutMs * 0.8
+  for (const untilMs = Date.now() + patienceMs; ; await sleep(2000, undefined, { signal: context.signal })) {
+    try {
+      const boots = await readBoots(host, context)
+      if (isFinal(boots) || Date.now() > untilMs) return boots
+      context.progress({ text: `${host.name} is still up` })
+    } catch (error) {
+      if (error instanceof RefusedError || context.signal.aborted) throw error
+      if (Date.now() > untilMs)
+        throw new UnknownOutcomeError(
+          `${host.name} has not come back within ${elapsed(patienceMs)}: ${messageOf(error)} Check its console. Once it is back, a retry continues without another reboot.`,
+        )
+      context.progress({ text: `waiting for ${host.name} to come back` })
+    }
+  }
+}

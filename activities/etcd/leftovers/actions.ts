@@ -1,0 +1,200 @@
+import { z } from 'zod'
+import { bytesText, elapsed } from '../../../dsl/util/duration.ts'
+import { ActionError } from '../../common/failure.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { forgetJob } from '../../host/ssh/forget-job.ts'
+import { jobsDirectory } from '../../host/ssh/job.ts'
+import { readOutput } from '../host/ask.ts'
+import { findLeftovers } from './find.ts'
+import { reasonsToKeep } from './judge.ts'
+import { leftoverKinds } from './recognise.ts'
+import { alignedLines } from '../../../dsl/util/text.ts'
+
+const choice = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  olderThanMs: z.int().min(0).describe('Only what is at least this old can be removed'),
+  kinds: z.array(z.enum(leftoverKinds)).default([]).describe('Only these kinds can be removed; default: all'),
+})
+
+const leftover = z.strictObject({
+  host: z.string().describe('The host'),
+  path: z.string().describe('The file or directory'),
+  kind: z.enum(leftoverKinds).describe('What it is. The ended jobs of a host count as one'),
+  sizeBytes: z.int().describe('The disk space that it takes'),
+  ageMs: z.int().describe('The time since it was last changed or renamed; for jobs, their minimum age'),
+  run: z.string().describe('The ID of the run that left it; "" if that is unknown'),
+  keep: z
+    .string()
+    .describe(`Why it stays: ${Object.keys(reasonsToKeep).join(', ')}; "" if it can be removed`),
+})
+
+type Leftover = z.output<typeof leftover>
+
+/** A result has to fit into Temporal's history. */
+const mostListed = 300
+
+export const leftoversList = defineAction({
+  name: 'etcd.leftovers.list',
+  title: 'list what runs have left on the hosts',
+  doc: `Lists the former data directories, snapshots, private keys, programs, copies of settings and jobs that runs have left on the hosts of a cluster, and tells which of them have to stay. Lists at most ${mostListed}, the removable and large ones first. Changes nothing.`,
+  effect: 'read',
+  subject: ['cluster'],
+  input: choice,
+  output: z.strictObject({
+    items: z.array(leftover).describe('The leftovers'),
+    lines: z.array(z.string()).describe('The same as the lines of a table'),
+    more: z.int().describe('The number of those that are not listed'),
+    removable: z.array(z.string()).describe('The listed ones that can be removed, as HOST:PATH'),
+    summary: z.string().describe('Their number, size and kinds'),
+    unknown: z.array(z.string()).describe('The hosts that could not be read, one sentence each'),
+  }),
+  example: { cluster: 'demo', olderThanMs: 604_800_000 },
+  timeoutMs: 10 * 60_000,
+  run: async (asked, context) => {
+    const { all, unknown } = await judge(asked, context)
+    const items = all
+      .toSorted((a, b) => Number(a.keep !== '') - Number(b.keep !== '') || b.sizeBytes - a.sizeBytes)
+      .slice(0, mostListed)
+    const removable = items.filter(({ keep }) => keep === '')
+    return {
+      items,
+      lines: tableOf(items),
+      more: all.length - items.length,
+      removable: removable.map(nameOf),
+      summary: summaryOf(removable),
+      unknown: [...unknown],
+    }
+  },
+})
+
+export const leftoversRemove = defineAction({
+  name: 'etcd.leftovers.remove',
+  title: 'remove what runs have left on the hosts',
+  doc: 'Removes leftovers that etcd.leftovers.list has named. Checks each again, and skips one that it would no longer list as removable. So it never removes what an open run may need, what may be the last copy of some writes, or a file whose name no run gives.',
+  effect: 'change',
+  subject: ['cluster'],
+  input: choice.extend({
+    paths: z.array(z.string()).max(mostListed).describe('What to remove, as HOST:PATH'),
+  }),
+  output: z.strictObject({
+    removed: z.array(z.string()).describe('What was removed, as HOST:PATH'),
+    skipped: z
+      .array(z.string())
+      .describe('What is gone already, is needed now, or is on a host that could not be read'),
+    freedBytes: z.int().describe('The disk space that was freed'),
+  }),
+  example: { cluster: 'demo', olderThanMs: 604_800_000, paths: ['host-1:/var/lib/quorate/jobs'] },
+  timeoutMs: 30 * 60_000,
+  run: async ({ paths, ...asked }, context) => {
+    const { all, jobWords } = await judge(asked, context)
+    const chosen = all.filter((one) => one.keep === '' && paths.includes(nameOf(one)))
+    const removeOn = async (name: string) => {
+      const [host, here] = [context.host(name), chosen.filter((one) => one.host === name)]
+      const files = here.filter(({ kind }) => kind !== 'jobs').map(({ path }) => path)
+      const commands = {
+        ...(files.length > 0 && { files: ['sh', '-c', removeScript, 'remove', ...files] }),
+        ...(files.length < here.length && {
+          jobs: ['sh', '-c', jobsScript, 'jobs', 'remove', ...jobWords(name)],
+        }),
+      }
+      for (const [part, argv] of Object.entries(commands)) {
+        await host.job(jobKey(context, part), { argv }, { signal: context.signal })
+        // A retry may choose other paths.
+        await forgetJob(host, jobKey(context, part))
+      }
+    }
+    await waitForAll([...new Set(chosen.map(({ host }) => host))].map(removeOn))
+    const removed = chosen.map(nameOf)
+    return { removed, skipped: paths.filter((path) => !removed.includes(path)), freedBytes: sizeOf(chosen) }
+  },
+})
+
+async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, context: ActionContext) {
+  if (context.runs === undefined)
+    throw new ActionError('Only a worker with an audit log knows which runs are open.')
+  const { all, openOn, unknown } = await findLeftovers(
+    context,
+    clusterNamed(context.inventory, cluster),
+    context.runs,
+  )
+  const jobWords = (host: string) => [
+    jobsDirectory(context.host(host)),
+    String(Math.ceil(olderThanMs / 1000)),
+    context.run.key,
+    ...(openOn.get(host) ?? []),
+  ]
+  const unchosen = (kind: Leftover['kind'], ageMs: number) =>
+    kinds.length > 0 && !kinds.includes(kind) ? 'other-kind' : ageMs < olderThanMs ? 'too-young' : ''
+  const jobs = [...openOn.keys()].map(async (host): Promise<readonly Leftover[]> => {
+    const counted = await readOutput(
+      context.host(host),
+      'The jobs',
+      jobsScript,
+      ['count', ...jobWords(host)],
+      { timeoutMs: 300_000 },
+    )
+    const [count = 0, kib = 0] = counted.split(' ').map(Number)
+    const path = jobsDirectory(context.host(host))
+    return count > 0
+      ? [
+          {
+            host,
+            path,
+            kind: 'jobs',
+            sizeBytes: kib * 1024,
+            ageMs: olderThanMs,
+            run: '',
+            keep: unchosen('jobs', olderThanMs),
+          },
+        ]
+      : []
+  })
+  const files = all.map(({ host, path, kind, sizeBytes, ageMs, runId: run, needed }): Leftover => ({
+    host,
+    path,
+    kind,
+    sizeBytes,
+    ageMs,
+    run,
+    keep: needed ?? unchosen(kind, ageMs),
+  }))
+  return { all: [...files, ...(await Promise.all(jobs)).flat()], jobWords, unknown }
+}
+
+const nameOf = ({ host, path }: Leftover): string => `${host}:${path}`
+
+const sizeOf = (items: readonly Leftover[]): number =>
+  items.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+
+function summaryOf(items: readonly Leftover[]): string {
+  const kinds = leftoverKinds.filter((kind) => items.some((one) => one.kind === kind))
+  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} with ${bytesText(sizeOf(items))} (${kinds.join(', ')})`
+}
+
+function tableOf(items: readonly Leftover[]): string[] {
+  const reasons: Readonly<Record<string, string>> = reasonsToKeep
+  const rows = items
+    .toSorted((a, b) => a.host.localeCompare(b.host) || b.ageMs - a.ageMs)
+    .map(({ host, kind, sizeBytes, ageMs, run, keep, path }) => [
+      host,
+      kind,
+      bytesText(sizeBytes),
+      `${kind === 'jobs' ? 'over ' : ''}${elapsed(ageMs)}`,
+      run || (kind === 'jobs' ? 'ended runs' : 'unknown'),
+      keep === '' ? 'remove' : `keep: ${reasons[keep]}`,
+      path,
+    ])
+  return rows.length === 0
+    ? []
+    : alignedLines([['host', 'kind', 'size', 'age', 'run', 'verdict', 'path'], ...rows])
+}
+
+const jobsScript = shellScript('etcd/leftovers/jobs.sh')
+
+/** `find` follows no link, and stays on one file system. */
+const removeScript =
+  'for path; do [ ! -e "$path" ] && [ ! -L "$path" ] || find "$path" -xdev -depth -delete || exit 1; done'

@@ -1,0 +1,122 @@
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { recordOf } from '../../../dsl/util/json.ts'
+import { attempt } from '../../common/failure.ts'
+import type { ActionContext, RecordedRuns } from '../../engine/action/action.ts'
+import { hostsOf } from '../client/pool.ts'
+import { readSettings } from '../config/settings-on-host.ts'
+import { readDataDirectories } from '../host/data-directories.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { readWalEnd } from '../host/wal-end.ts'
+import { inspectAsItIs } from '../inspect/as-it-is.ts'
+import { type Candidate, isContinued, type LiveCluster, type ReasonToKeep, whyNeeded } from './judge.ts'
+import { readLeftovers } from './read.ts'
+
+export interface JudgedLeftover extends Candidate {
+  /** The ID of its run; "" if the audit log does not have it. */
+  readonly runId: string
+  readonly needed: ReasonToKeep | undefined
+}
+
+export interface ClusterLeftovers {
+  readonly all: readonly JudgedLeftover[]
+  /** For each host that was read: the keys of the runs that may be open. */
+  readonly openOn: ReadonlyMap<string, readonly string[]>
+  /** A sentence for each host that was not read. */
+  readonly unknown: readonly string[]
+}
+
+/** Finds what runs have left on the hosts of a cluster, and what of it is still needed. Throws if the audit log cannot be read. */
+export async function findLeftovers(
+  context: ActionContext,
+  cluster: Cluster,
+  runs: RecordedRuns,
+): Promise<ClusterLeftovers> {
+  const [seen, open] = await Promise.all([inspectAsItIs(context, cluster.name), runs.open()])
+  const live = {
+    healthy: seen.healthy && seen.problems.length === 0,
+    clusterId: seen.clusterId,
+    memberIds: seen.members.map(({ id }) => id),
+  }
+  const { haproxy, kubeApiserver, hostsFile, prometheus, firewall } = cluster.after
+  const edited = [...haproxy, ...kubeApiserver, ...hostsFile, ...prometheus]
+  const own = hostsOf(cluster)
+  const hosts = await Promise.all(
+    [...new Set([...own, ...edited.map(({ host }) => host)])].map(async (name) => {
+      const files = [...edited.filter(({ host }) => host === name), ...(firewall ? [firewall] : [])].map(
+        ({ path }) => path,
+      )
+      // On the host of another program, the paths of etcd simply do not exist.
+      const host = {
+        ...etcdHost({ cluster, host: own.includes(name) ? name : (own[0] ?? '') }, context),
+        name,
+        remote: context.host(name),
+      }
+      return { name, ...(await attempt(() => readHost(host, { files, runs, open, live }))) }
+    }),
+  )
+  const read = hosts.flatMap((host) => ('value' in host ? [{ name: host.name, ...host.value }] : []))
+  const all = read.flatMap(({ found }) => found)
+  return {
+    all: all.map((one) => ({ ...one, needed: whyNeeded(one, all, live) })),
+    openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
+    unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} was not read: ${host.why}`] : [])),
+  }
+}
+
+interface Known {
+  readonly files: readonly string[]
+  readonly runs: RecordedRuns
+  readonly open: readonly string[]
+  readonly live: LiveCluster
+}
+
+async function readHost(
+  { name, remote, layout, cluster, context }: EtcdHost,
+  { files, runs, open, live }: Known,
+) {
+  const { hosts, clusters } = context.inventory
+  const binDirs = Object.values(clusters).flatMap(({ etcd }) =>
+    Object.entries(etcd).flatMap(([other, { binDir }]) =>
+      hosts[other]?.address === remote.address ? [binDir] : [],
+    ),
+  )
+  const settings = await readSettings(remote, layout)
+  const [{ entries, marked }, { aside }] = await Promise.all([
+    readLeftovers(remote, { layout, settings, files, binDirs }),
+    readDataDirectories(remote, layout),
+  ])
+  const keys = [...new Set([...entries.map(({ run }) => run), ...marked])].filter(Boolean)
+  const ids = new Map(await Promise.all(keys.map(async (key) => [key, await runs.idOf(key)] as const)))
+  const openHere = [...open, ...marked.filter((key) => ids.get(key) === undefined)]
+  const isBusy = keys.some((key) => key !== context.run.key && openHere.includes(key))
+  const found = entries
+    // The data on a host of another program belongs to another cluster.
+    .filter(({ kind }) => kind === 'config' || Object.hasOwn(cluster.etcd, name))
+    .map(async (entry) => {
+      const { kind, run, path } = entry
+      const holds = aside.find((one) => one.path === path || one.log === path)
+      const wasRemoved = holds?.identity !== undefined && (await hasRemovedMember(runs, run))
+      const decides =
+        holds?.identity !== undefined && live.healthy && !isContinued({ holds, wasRemoved }, live)
+      const end = decides ? await attempt(() => readWalEnd(remote, holds.log, context.signal)) : undefined
+      return {
+        ...entry,
+        host: name,
+        runId: ids.get(run) ?? '',
+        // A rollback may switch back to programs that an earlier run has staged.
+        isOfOpenRun: openHere.includes(run) || (isBusy && (run === '' || kind === 'programs')),
+        holds,
+        wasRemoved,
+        end: end && 'value' in end && end.value.term > 0 ? end.value : undefined,
+      }
+    })
+  return { found: await Promise.all(found), openHere }
+}
+
+async function hasRemovedMember(runs: RecordedRuns, key: string): Promise<boolean> {
+  const done = await runs.actionsOf(key)
+  return (
+    done.some(({ action }) => action === 'etcd.member.remove') &&
+    !done.some(({ action, output }) => action === 'recover.survey' || Boolean(recordOf(output)['ownWrites']))
+  )
+}

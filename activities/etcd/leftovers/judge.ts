@@ -1,0 +1,74 @@
+import type { DataDirectory } from '../host/data-directories.ts'
+import type { WalEnd } from '../host/wal-end.ts'
+import type { LeftEntry } from './read.ts'
+
+/** Why something is not removed. */
+export const reasonsToKeep = {
+  'open-run': 'an open run may need it',
+  'in-use': 'it is in use',
+  unhealthy: 'the cluster is not healthy',
+  unreadable: 'its data cannot be identified',
+  'last-copy': 'it may be the last copy of some writes',
+  'too-young': 'it is too young',
+  'other-kind': 'its kind was not chosen',
+} as const
+
+export type ReasonToKeep = keyof typeof reasonsToKeep
+
+export interface Candidate extends LeftEntry {
+  readonly host: string
+  /** Its run may be open. For an entry without a run, any run that has left something on the host may be. */
+  readonly isOfOpenRun: boolean
+  /** For a data directory or its log: what it holds. */
+  readonly holds?: DataDirectory | undefined
+  /** The end of that log. It is read only if it decides something. */
+  readonly end?: WalEnd | undefined
+  /** Its run removed a member through the quorum, and saw no writes that only this member had. */
+  readonly wasRemoved: boolean
+}
+
+export interface LiveCluster {
+  readonly healthy: boolean
+  readonly clusterId: string
+  readonly memberIds: readonly string[]
+}
+
+/** Returns why an entry has to stay, whatever its age. Pure. */
+export function whyNeeded(
+  one: Candidate,
+  all: readonly Candidate[],
+  live: LiveCluster,
+): ReasonToKeep | undefined {
+  const { kind, holds } = one
+  if (one.isOfOpenRun) return 'open-run'
+  if (one.isUsed || holds?.open === 'yes') return 'in-use'
+  if (kind !== 'data' && kind !== 'snapshot') return undefined
+  if (!live.healthy) return 'unhealthy'
+  if (kind === 'snapshot' || one.isScratch || holds?.empty === true) return undefined
+  if (holds?.partial || holds?.open !== 'no') return 'unreadable'
+  if (one.isIncomplete) return undefined
+  if (holds.identity === undefined) return 'unreadable'
+  if (isContinued(one, live)) return undefined
+  return all.some((other) => covers(other, one)) ? undefined : 'last-copy'
+}
+
+/**
+ * The log that is more up to date has every committed entry of the other. Source: the Raft paper, section 5.4. A forced
+ * recovery forks a cluster and keeps its ID, so only logs of one member, or of one run, are compared.
+ */
+function covers(one: Candidate, other: Candidate): boolean {
+  const [mine, theirs] = [one.holds?.identity, other.holds?.identity]
+  if (!one.end || !other.end || one.isIncomplete || !mine || mine.clusterId !== theirs?.clusterId)
+    return false
+  if (one.run !== other.run && mine.memberId !== theirs.memberId) return false
+  const ahead = one.end.term - other.end.term || one.end.index - other.end.index
+  return ahead === 0 ? `${one.host}:${one.holds?.path}` < `${other.host}:${other.holds?.path}` : ahead > 0
+}
+
+/** True if the live cluster has gone on from this data. */
+export const isContinued = (
+  { holds, wasRemoved }: Pick<Candidate, 'holds' | 'wasRemoved'>,
+  live: LiveCluster,
+): boolean =>
+  holds?.identity?.clusterId === live.clusterId &&
+  (wasRemoved || live.memberIds.includes(holds.identity.memberId))

@@ -1,0 +1,99 @@
+import { basename, dirname } from 'node:path/posix'
+import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { logApart } from '../../host/files/names.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { tlsPaths } from '../config/model-settings.ts'
+import { readOutput } from '../host/ask.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
+import { programNames } from '../upgrade/programs.ts'
+import { type Originals, type Recognised, recogniser } from './recognise.ts'
+
+/** Something that a run has left on a host. */
+export interface LeftEntry extends Recognised {
+  readonly path: string
+  readonly sizeBytes: number
+  readonly ageMs: number
+  /** A setting or a link leads to it, a program in it runs, or it is a mount point. */
+  readonly isUsed: boolean
+  /** A copy that was never finished. */
+  readonly isIncomplete: boolean
+}
+
+export interface LeftOnHost {
+  readonly entries: readonly LeftEntry[]
+  /** The keys of the runs that have a mark on the host. Such a run may be open, also in another Quorate. */
+  readonly marked: readonly string[]
+}
+
+export interface LeftoverPlaces {
+  readonly layout: EtcdLayout
+  readonly settings: ReadonlyMap<string, string> | undefined
+  /** Files of other programs that runs edit. */
+  readonly files?: readonly string[]
+  /** The directories of programs that other members on the machine use. */
+  readonly binDirs?: readonly string[]
+}
+
+/** Lists what runs have left on a host, without their jobs. Throws `ActionError`. */
+export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces): Promise<LeftOnHost> {
+  const originals = originalsOf(host, places)
+  const { workDir, versionsDir, binDir, data, keys, files } = originals
+  const beside = [...data, ...keys, ...files, binDir]
+  const programs = [binDir, ...(places.binDirs ?? [])].flatMap((bin) => [
+    bin,
+    ...programNames.map((name) => `${bin}/${name}`),
+  ])
+  const words = new Set([
+    ...[...beside.map(dirname), ...data, binDir, versionsDir].map((directory) => `in:${directory}`),
+    ...[...beside, ...programs].map((path) => `used:${path}`),
+  ])
+  const output = await readOutput(host, 'What runs have left', script, [workDir, versionsDir, ...words], {
+    timeoutMs: 120_000,
+  })
+  const lines = output.split('\n').map((line) => line.split('\t'))
+  const fieldsOf = (type: string) => lines.flatMap(([first, ...fields]) => (first === type ? [fields] : []))
+  const [used, recognise] = [fieldsOf('used').flat(), recogniser(originals)]
+  const entries = fieldsOf('entry').flatMap(([kib, age, flags = '', real = '', path = '']) => {
+    const isVersion = flags.includes('p') && /\/\d+\.\d+\.\d+$/.test(path)
+    const what = isVersion ? ({ kind: 'programs', run: '', isScratch: false } as const) : recognise(path)
+    const isUsed = flags.includes('m') || used.some((one) => `${one}/`.startsWith(`${real}/`))
+    const figures = { sizeBytes: Number(kib) * 1024, ageMs: Math.max(0, Number(age) * 1000) }
+    return what && !(isVersion && isUsed)
+      ? [[path, { ...what, ...figures, path, isUsed, isIncomplete: flags.includes('i') }] as const]
+      : []
+  })
+  return {
+    entries: [...new Map(entries).values()],
+    marked: fieldsOf('mark').flatMap(([name = '']) => /\.([\da-f-]{36})(?:\.lost)?$/.exec(name)?.[1] ?? []),
+  }
+}
+
+function originalsOf({ workDir }: RemoteHost, { layout, settings, files = [] }: LeftoverPlaces): Originals {
+  const { dataDir, binDir, config, service } = layout
+  const named = (isKey: boolean) =>
+    tlsPaths.flatMap((flag) => (flag.endsWith('key-file') === isKey && settings?.get(flag)) || [])
+  const unit = systemdUnitOf(service)
+  return {
+    workDir,
+    binDir,
+    versionsDir: versionsDirOf(layout),
+    data: [dataDir, logApart(layout) ?? []].flat(),
+    keys: named(true),
+    files: [
+      config.path,
+      ...named(false),
+      ...files,
+      ...(unit === undefined ? [] : [`/etc/systemd/system/${unit}`]),
+      ...(config.format === 'manifest'
+        ? [
+            `${dirname(dirname(config.path))}/quorate/${basename(config.path)}`,
+            `${dirname(config.path)}/kube-apiserver.yaml`,
+          ]
+        : []),
+    ],
+  }
+}
+
+const script = shellScript('etcd/leftovers/list.sh')

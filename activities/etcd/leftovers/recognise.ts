@@ -1,0 +1,74 @@
+import { basename, dirname } from 'node:path/posix'
+
+export const leftoverKinds = ['data', 'snapshot', 'key', 'programs', 'config', 'other', 'jobs'] as const
+
+export type LeftoverKind = (typeof leftoverKinds)[number]
+
+/** The paths on a host beside which runs keep files. */
+export interface Originals {
+  readonly workDir: string
+  readonly versionsDir: string
+  readonly binDir: string
+  /** The data directory, and that of a log outside of it. */
+  readonly data: readonly string[]
+  readonly keys: readonly string[]
+  /** Settings, certificates, units and manifests. */
+  readonly files: readonly string[]
+}
+
+export interface Recognised {
+  readonly kind: LeftoverKind
+  /** The key of the run that left it; "" if the name does not tell. */
+  readonly run: string
+  /** For `data`: a temporary copy of other data, which etcd never served from. */
+  readonly isScratch: boolean
+}
+
+const key = String.raw`(?<run>[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`
+
+const literal = (text: string): string => text.replace(/[^\w/-]/g, String.raw`\$&`)
+
+/**
+ * Returns a function that tells what a path is, if it has exactly a name that a run of this or a released version gives.
+ * `etcd.env.quorate-KEY.bak` is a person's copy. Pure.
+ */
+export function recogniser({
+  workDir,
+  versionsDir,
+  binDir,
+  data,
+  keys,
+  files,
+}: Originals): (path: string) => Recognised | undefined {
+  const [work, scratch] = [literal(workDir), String.raw`(?:try|restore|lost|before-force)-${key}`]
+  const kept = (path: string) =>
+    String.raw`${literal(dirname(path))}/\.?${literal(basename(path))}\.quorate-(?:new-)?${key}(?:\.(?:none|half|new))?`
+  const patterns: readonly (readonly [LeftoverKind | 'scratch', string])[] = [
+    ...data.flatMap((path) => [
+      ['data', String.raw`${literal(path)}/?\.quorate-${key}(?:-\d{8}T\d{6}Z)?`] as const,
+      ['scratch', String.raw`${literal(path)}(?:/\.quorate\.${scratch}(?:\.part|\.early)?)`] as const,
+      ['scratch', String.raw`${literal(path)}\.quorate-${key}\.early`] as const,
+      [
+        'scratch',
+        String.raw`${literal(dirname(path))}/\.quorate-${scratch}(?:\.${literal(basename(path))})?(?:\.part|\.early)?`,
+      ] as const,
+    ]),
+    ['snapshot', String.raw`${work}/restore/${key}(?:\.[^/]+)?(?<!\.sent)`],
+    ['snapshot', String.raw`${work}/backups/[^/]+-survivor-[^/]+-${key}\.db`],
+    ...keys.map((path) => ['key', String.raw`${kept(path)}(?<!\.none)`] as const),
+    ...[...keys, ...files].map((path) => ['config', kept(path)] as const),
+    ['config', `${work}/files/${key}`],
+    ...[binDir, ...['etcd', 'etcdctl', 'etcdutl'].map((name) => `${binDir}/${name}`)].map(
+      (path) => ['programs', kept(path)] as const,
+    ),
+    ['programs', String.raw`${literal(versionsDir)}/[\d.]+\.quorate-${key}-[^/]+`],
+    ['other', String.raw`${work}/(?:restore/|keys/|new-[^/]+-)${key}(?:\.[^/]+\.(?:sent|json))?`],
+    ['other', String.raw`${work}/transfers/s?[\da-f]{12}`],
+  ]
+  const compiled = patterns.map(([kind, source]) => [kind, new RegExp(`^${source}$`)] as const)
+  return (path) => {
+    const [kind, pattern] = compiled.find(([, one]) => one.test(path)) ?? []
+    const run = pattern?.exec(path)?.groups?.['run'] ?? ''
+    return kind && { kind: kind === 'scratch' ? 'data' : kind, run, isScratch: kind === 'scratch' }
+  }
+}
