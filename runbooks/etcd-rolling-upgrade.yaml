@@ -48,7 +48,7 @@ steps:
         now?${{ steps.plan.kind == 'minor' ? ' After that, only etcd-downgrade leads back.' : '' }}
   - id: staged
     call: etcd.stage-version
-  - id: renew # etcd 3.7 panics if its log has entries from 3.5 that are newer than the last raft snapshot.
+  - id: renew # etcd 3.6 and 3.7 panic on some entries that are newer than the last raft snapshot.
     if: steps.plan.oldLogs.size() > 0
     uses: etcd.log.renew
     onFailure: pause

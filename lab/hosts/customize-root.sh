@@ -10,6 +10,9 @@
 set -e
 root=$1 etcd_id=$2 ops_id=$3
 in_root() { chroot "$root" "$@"; }
+# Debian's package of etcd creates the user with another ID.
+! in_root id etcd >/dev/null 2>&1 || in_root userdel etcd
+in_root groupdel etcd 2>/dev/null || true
 in_root groupadd --system --gid "$etcd_id" etcd
 in_root useradd --system --uid "$etcd_id" --gid etcd --home-dir /var/lib/etcd --shell /usr/sbin/nologin etcd
 in_root useradd --uid "$ops_id" --create-home --shell /bin/bash ops
@@ -32,4 +35,4 @@ rm "$root"/usr/lib/systemd/system-generators/*
 install -d "$root/etc/systemd/system.conf.d"
 printf '[Manager]\nDefaultEnvironment=GOMAXPROCS=1\n' >"$root/etc/systemd/system.conf.d/lab.conf"
 in_root systemctl enable systemd-networkd.service systemd-networkd-wait-online.service ssh.service
-rm -rf "${root:?}"/var/lib/apt/* "$root"/var/cache/apt/* "$root"/var/lib/dpkg/info "$root"/usr/share/doc "$root"/usr/share/man "$root"/usr/share/locale
+rm -rf "${root:?}"/var/lib/apt/* "$root"/var/cache/apt/* "$root"/usr/share/doc "$root"/usr/share/man "$root"/usr/share/locale

@@ -248,7 +248,7 @@ export function refusalsOfRemoval(
 export async function guardAddition(
   context: ActionContext,
   asked: { readonly cluster: string; readonly member: string; readonly learner: boolean },
-): Promise<void> {
+): Promise<Inspection> {
   const { cluster, member, learner } = asked
   const seen = await inspectAsItIs(context, cluster)
   const why =
@@ -256,7 +256,7 @@ export async function guardAddition(
     whyNoLearner(seen, learner) ??
     whyOutOfReach(clusterNamed(context.inventory, cluster), seen) ??
     whyNotAdd(quorumSeats(seen.members), learner, seen.byName[seen.leader]?.version)
-  if (why === undefined) return
+  if (why === undefined) return seen
   const unwell = seen.members.filter(({ id, healthy }) => id !== '' && !healthy).map(({ why }) => why)
   throw new RefusedError(`${member} was not added to ${cluster}: ${[why, ...unwell].join(' ')}`, {
     guard: 'membership',

@@ -16,6 +16,7 @@ import {
   voicesBut,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
+import { renewBeforeAdding } from '../upgrade/log-renew.ts'
 import { peerUrlList } from './peer-url-list.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
 
@@ -33,7 +34,7 @@ type Input = z.output<typeof input>
 export const memberAdd = defineAction({
   name: 'etcd.member.add',
   title: 'add a member',
-  doc: 'Adds a member with the peer URL of a host to the membership. The URL has the scheme of the other peers. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used.',
+  doc: 'Adds a member with the peer URL of a host to the membership. The URL has the scheme of the other peers. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used. If another member of an etcd 3.6 has recently moved away from the peer URL, it first makes the members take a raft snapshot, because they might not start again otherwise.',
   effect: 'change',
   subject: ['member', 'host'],
   input,
@@ -48,7 +49,7 @@ export const memberAdd = defineAction({
     adopted: z.boolean().describe('True if an earlier attempt had already added it'),
   }),
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
-  timeoutMs: 120_000,
+  timeoutMs: 600_000,
   copiesData: ({ cluster }) => ({ cluster, by: 'member' }),
   predict: ({ member: name, host, learner }, model) => memberAdded(model, { name, host, learner }),
   preconditions: [
@@ -63,7 +64,9 @@ export const memberAdd = defineAction({
   run: async (asked, context) => {
     const { voices, before, wanted, own } = await plannedAddition(asked, context)
     if (own) return output(own, before, wanted, true)
-    await guardAddition(context, { cluster: asked.cluster, member: asked.member, learner: asked.learner })
+    const seen = await guardAddition(context, asked)
+    if (await renewBeforeAdding(asked.cluster, seen, wanted.urls, context))
+      await guardAddition(context, asked)
     const { added, members } = await addedBy(voices, wanted)
     return output(added, members, wanted, false)
   },

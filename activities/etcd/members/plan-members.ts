@@ -80,14 +80,16 @@ function todoFor(cluster: Cluster, seen: Inspection, asked: MembershipRequest): 
         view ? [{ view, host: asked.hosts[at] ?? '', name: asked.names[at] ?? '' }] : [],
       )
       let fresh = 0
-      return afterVacating(inOrder(turns), asked.change).map((turn) => ({
-        ...turn,
-        name:
-          turn.name ||
-          (keepsName(cluster, turn, asked.change)
-            ? turn.view.name
-            : nextName(cluster, seen, turn.host, fresh++)),
-      }))
+      const inUse = new Set(seen.members.map(({ name }) => name))
+      return afterVacating(inOrder(turns), asked.change).map((turn) => {
+        const keeps = keepsName(cluster, turn, asked.change)
+        const next = turn.name || keeps ? '' : nextName(cluster, seen, turn.host, fresh++)
+        // A member that has moved keeps the name of its first host.
+        const name = turn.name || (keeps ? turn.view.name : inUse.has(next) ? `${next}-2` : next)
+        inUse.delete(turn.view.name)
+        inUse.add(name)
+        return { ...turn, name }
+      })
     }
   }
 }
@@ -334,12 +336,10 @@ function nameProblems(
   todo: readonly MemberChange[],
 ): readonly string[] {
   if (change === 'shrink' || change === 'move') return []
-  const stays = members.filter(
-    ({ name }) => !todo.some(({ view, name: own }) => view?.name === name && own === name),
-  )
+  const isFreed = (name: string, by: number) => todo.slice(0, by + 1).some(({ view }) => view?.name === name)
   return [
     ...todo
-      .filter(({ name }) => stays.some((view) => view.name === name))
+      .filter(({ name }, at) => members.some((view) => view.name === name) && !isFreed(name, at))
       .map(({ name }) => `There is already a member ${name}. Choose another name for the new one.`),
     ...twice(todo.map(({ name }) => name)).map((name) => `Two new members would have the name ${name}.`),
   ]

@@ -6,7 +6,9 @@ import { readSettings } from '../config/settings-on-host.ts'
 import { EtcdError } from '../client/errors.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
-import { hasOldLog } from './old-log.ts'
+import { minorOf } from '../client/versions.ts'
+import type { Inspection } from '../inspect/inspection.ts'
+import { flawForUpgrade, hasOldLog, type LogFlaw } from './old-log.ts'
 import { type MemberHost, memberHosts } from '../host/etcd-host.ts'
 import { leaderHost, inspectMembers } from './members-now.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
@@ -14,7 +16,7 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 export const logRenew = defineAction({
   name: 'etcd.log.renew',
   title: 'leave the log entries of older versions behind',
-  doc: 'Makes every member take a new raft snapshot, so that its log no longer begins with entries that etcd 3.7 cannot read. For this it adds log entries that change neither keys nor revision, which takes a few seconds for each 10,000. Does nothing if no member needs it. A raft snapshot is not a backup.',
+  doc: 'Makes every member take a new raft snapshot, so that its log no longer has entries that the next minor version cannot replay: for 3.7 those of 3.5, and for 3.6 a move of a member whose former peer URL another member has taken. For this it adds log entries that change neither keys nor revision, which takes a few seconds for each 10,000. Does nothing if no member needs it. A raft snapshot is not a backup.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -33,32 +35,71 @@ export const logRenew = defineAction({
     },
   ],
   probe: async ({ cluster }, context) => {
-    const needing = await stillOld(await readLogSettings(cluster, context))
+    const seen = await inspectMembers(context, cluster)
+    const needing = await stillOld(await logsBeforeUpgrade(cluster, seen, context))
     return needing.length === 0 ? { entries: 0, members: [] } : undefined
   },
   run: async (asked, context) => {
-    const all = await readLogSettings(asked.cluster, context)
-    const needing = await stillOld(all)
-    const leader = await findLeader(asked, context)
-    const most = Math.max(...all.map(({ snapshotCount }) => snapshotCount)) + 2 * perRound
-    let entries = 0
-    for (let left = needing; left.length > 0; left = await stillOld(left)) {
-      if (entries >= most) {
-        await awaitSnapshots(context, asked.cluster, left, entries)
-        break
-      }
-      context.progress({ text: namesOf(left), done: entries, total: most, unit: 'entries' })
-      await addEntries(leader, context.signal)
-      entries += perRound
-    }
+    const { seen, leader } = await findLeader(asked, context)
+    const needing = await stillOld(await logsBeforeUpgrade(asked.cluster, seen, context))
+    const entries = await renew(asked.cluster, leader, needing, context)
     return { entries, members: needing.map(({ member }) => member) }
   },
 })
+
+/**
+ * Renews the logs of an etcd 3.6 that would not start again after a member with these peer URLs has joined. Returns
+ * whether any needed it. A host that cannot be read must not keep a member from joining, so it is left out.
+ */
+export async function renewBeforeAdding(
+  cluster: string,
+  seen: Inspection,
+  coming: readonly string[],
+  context: ActionContext,
+): Promise<boolean> {
+  const found = await Promise.allSettled(
+    memberHosts(cluster, context)
+      .filter(({ member }) => seen.byName[member]?.healthy && minorOf(seen.byName[member].version) === 6)
+      .map(async (host) => stillOld([await logOf(host, seen, { coming })])),
+  )
+  const needing = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+  const leader = leaderHost(seen)
+  if (needing.length === 0 || leader === undefined) return false
+  await renew(cluster, context.cluster(cluster).endpoint(leader), needing, context)
+  return true
+}
+
+/** Returns the number of entries that it has added. */
+async function renew(
+  cluster: string,
+  leader: EtcdEndpoint,
+  needing: readonly MemberLog[],
+  context: ActionContext,
+) {
+  const most = Math.max(...needing.map(({ snapshotCount }) => snapshotCount)) + 2 * perRound
+  let entries = 0
+  for (let left = needing; left.length > 0; left = await stillOld(left)) {
+    if (entries >= most) {
+      await awaitSnapshots(context, cluster, left, entries)
+      break
+    }
+    context.progress({
+      text: `a raft snapshot on ${namesOf(left)}`,
+      done: entries,
+      total: most,
+      unit: 'entries',
+    })
+    await addEntries(leader, context.signal)
+    entries += perRound
+  }
+  return entries
+}
 
 const perRound = 2000
 const parallelCalls = 32
 
 interface MemberLog extends MemberHost {
+  readonly flaw: LogFlaw
   readonly walDir: string | undefined
   /** Number of log entries between two raft snapshots. */
   readonly snapshotCount: number
@@ -66,25 +107,32 @@ interface MemberLog extends MemberHost {
 
 const namesOf = (logs: readonly MemberLog[]): string => logs.map(({ member }) => member).join(', ')
 
-function readLogSettings(cluster: string, context: ActionContext): Promise<readonly MemberLog[]> {
-  return Promise.all(
-    memberHosts(cluster, context).map(async (host) => {
-      const settings = await readSettings(host.remote, host.layout)
-      const snapshotCount = Number(settings?.get('snapshot-count')) || 10_000
-      return { ...host, walDir: settings?.get('wal-dir'), snapshotCount }
-    }),
+const logsBeforeUpgrade = (cluster: string, seen: Inspection, context: ActionContext) =>
+  Promise.all(
+    memberHosts(cluster, context).map((host) => logOf(host, seen, flawForUpgrade(versionOf(host, seen)))),
   )
+
+const versionOf = ({ member }: MemberHost, seen: Inspection): string =>
+  seen.byName[member]?.version || seen.version
+
+async function logOf(host: MemberHost, seen: Inspection, flaw: LogFlaw): Promise<MemberLog> {
+  const settings = await readSettings(host.remote, host.layout)
+  // Source: `DefaultSnapshotCount` in server/etcdserver/server.go.
+  const usual = minorOf(versionOf(host, seen)) < 6 ? 100_000 : 10_000
+  const snapshotCount = Number(settings?.get('snapshot-count')) || usual
+  return { ...host, flaw, walDir: settings?.get('wal-dir'), snapshotCount }
 }
 
 async function stillOld(logs: readonly MemberLog[]): Promise<readonly MemberLog[]> {
-  const old = await Promise.all(logs.map((log) => hasOldLog(log, log.walDir)))
+  const old = await Promise.all(logs.map((log) => hasOldLog(log, log.flaw, log.walDir)))
   return logs.filter((_, index) => old[index])
 }
 
 async function findLeader({ cluster }: { readonly cluster: string }, context: ActionContext) {
   const seen = await inspectMembers(context, cluster)
   const host = leaderHost(seen)
-  if (host !== undefined && seen.alarms.length === 0) return context.cluster(cluster).endpoint(host)
+  if (host !== undefined && seen.alarms.length === 0)
+    return { seen, leader: context.cluster(cluster).endpoint(host) }
   throw new RefusedError(`${cluster} is not healthy: ${seen.problems.join(' ')}`, {
     precondition: 'leader-takes-entries',
   })

@@ -1,16 +1,19 @@
 #!/bin/sh
-# Looks for entries in the format of etcd 3.5 in the part of the log that a member reads when it starts.
+# Looks for entries that a newer etcd cannot replay, in the part of the log that a member reads when it starts.
 #
 # Arguments:
 #   data   the data directory
 #   log    the directory of the log
+#   what   `format` or `peers`
 # Output: `snapshot=VERSION`, the cluster version in the newest raft snapshot or "", and `old=yes` or `old=no`.
+# For `peers`, the lines before those have the peer URLs in the snapshot and in the log.
 # Exit code: 1 if the log has no segment.
 #
 # The name of a snapshot ends with its raft index, and the name of a segment with its first index, both as 16 hex digits.
-# An entry in the old format has the bytes `PUT` and 0x1A.
+# An entry in the old format has the bytes `PUT` and 0x1A. A change of members has the member as JSON, after the tag
+# `"` and its length (`Context` of ConfChange in raft.proto).
 
-data=$1 log=$2
+data=$1 log=$2 what=$3
 
 newest=
 for file in "$data"/member/snap/*.snap; do [ -f "$file" ] && newest=$file; done
@@ -18,6 +21,8 @@ version=
 index=0000000000000000
 if [ -n "$newest" ]; then
   version=$(LC_ALL=C tr -cd '[:print:]' <"$newest" | LC_ALL=C sed -n 's/.*"Path":"\/0\/version"[^{}]*"Value":"\([0-9.]*\)".*/\1/p')
+  [ "$what" = format ] || LC_ALL=C tr -cd '[:print:]' <"$newest" |
+    LC_ALL=C grep -oE '/0/removed_members/[0-9a-f]+|/0/members/[0-9a-f]+/raftAttributes"[^{]*\{[^}]*'
   index=$(basename "$newest" .snap)
   index=$(printf '%s' "$index" | cut -d - -f 2)
 fi
@@ -33,6 +38,9 @@ from=no
 for file in "$log"/*.wal; do
   [ "$file" != "$first" ] || from=yes
   [ "$from" = yes ] || continue
-  if LC_ALL=C grep -qF "$(printf 'PUT\032')" "$file"; then old=yes; fi
+  if [ "$what" = peers ]; then
+    LC_ALL=C tr -s '\000' '\n' <"$file" | LC_ALL=C grep -aF '"peerURLs":[' |
+      LC_ALL=C grep -aoE '"..?\{"id":[0-9]+,"peerURLs":\[[^}]*' | LC_ALL=C sed 's/^.*{"id"/{"id"/'
+  elif LC_ALL=C grep -qF "$(printf 'PUT\032')" "$file"; then old=yes; fi
 done
 printf 'snapshot=%s\nold=%s\n' "$version" "$old"

@@ -4,6 +4,7 @@ import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
+import { readPeerHistory, reusesPeerUrl } from './moves-in-log.ts'
 
 /** The part of the log that a member reads when it starts. */
 export interface LogBeginning {
@@ -25,14 +26,25 @@ export function needsRenewal({ snapshotVersion, oldForm }: LogBeginning): boolea
   return oldForm && !isNewSnapshot
 }
 
-/** Reads the log of a member and applies `needsRenewal`. */
-export async function hasOldLog({ name: host, remote, layout }: EtcdHost, walDir?: string): Promise<boolean> {
-  const words = [layout.dataDir, walDir ?? `${layout.dataDir}/member/wal`]
+/** What a log must not contain: entries that 3.7 cannot read, or a reuse of peer URLs, including those that are `coming`. */
+export type LogFlaw = 'format' | { readonly coming: readonly string[] }
+
+/** What keeps the next minor version from replaying the log of a member that runs `version`. */
+export const flawForUpgrade = (version: string): LogFlaw => (minorOf(version) < 6 ? { coming: [] } : 'format')
+
+export async function hasOldLog(
+  { name: host, remote, layout }: EtcdHost,
+  flaw: LogFlaw,
+  walDir = `${layout.dataDir}/member/wal`,
+): Promise<boolean> {
+  const words = [layout.dataDir, walDir, flaw === 'format' ? flaw : 'peers']
   const exited = await askScript(remote, lookScript, words, { timeoutMs: 120_000 })
   const [, snapshotVersion = '', oldForm] = /^snapshot=(\S*)\nold=(yes|no)$/m.exec(exited.stdout) ?? []
   if (exited.code !== 0 || oldForm === undefined)
     throw new ActionError(`The write-ahead log of etcd on ${host} could not be read: ${whyFailed(exited)}.`)
-  return needsRenewal({ snapshotVersion, oldForm: oldForm === 'yes' })
+  return flaw === 'format'
+    ? needsRenewal({ snapshotVersion, oldForm: oldForm === 'yes' })
+    : reusesPeerUrl(readPeerHistory(exited.stdout), flaw.coming)
 }
 
 const lookScript = shellScript('etcd/upgrade/old-log.sh')

@@ -5,7 +5,7 @@ import { minorOf } from '../client/versions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { checkMembers } from './check.ts'
 import { judgeUpgrade } from './judge-upgrade.ts'
-import { hasOldLog } from './old-log.ts'
+import { flawForUpgrade, hasOldLog } from './old-log.ts'
 import { sharingWarnings } from './shared-programs.ts'
 import { readV2Content } from './v2-content.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
@@ -134,6 +134,6 @@ async function checkData(
   return {
     v2:
       hop === '5 to 6' && !(again && v2IsOff) ? await readV2Content(host, { name, skipsCheck }, walDir) : '',
-    oldLog: hop === '6 to 7' && (await hasOldLog(host, walDir)),
+    oldLog: ['5 to 6', '6 to 7'].includes(hop) && (await hasOldLog(host, flawForUpgrade(runs), walDir)),
   }
 }

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
 import { startWriter, type Writer } from '../../../lab/writer.ts'
 import { loadInventory } from '../../../worker/inventory/inventory.ts'
+import { describeCluster } from '../../hosts/bare.ts'
 import { approve } from '../../hosts/decisions.ts'
 import {
   describeOnHosts,
@@ -135,7 +136,11 @@ for (const [
       ])
 
     beforeAll(async () => {
-      world = await startHostsWorld({ ...lab, spares: 1 })
+      world = await startHostsWorld({
+        ...lab,
+        spares: 1,
+        prepare: (hosts) => install && describeCluster({ lab: hosts }),
+      })
       const peers = ['h1', 'h2', 'h3'].map((host) => `${host}=https://${address(host)}:2380`).join()
       const installOn = async (host: string) => {
         const [client, peer] = [2379, 2380].map((port) => `https://${address(host)}:${port}`)

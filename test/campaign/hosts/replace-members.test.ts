@@ -80,6 +80,22 @@ describeOnHosts('etcd-replace-members', () => {
     }, 180_000)
   })
 
+  describe('etcd 3.6', () => {
+    beforeAll(async () => {
+      world = await startHostsWorld({ version: '3.6', spares: 1 })
+    }, 180_000)
+    afterAll(() => world?.close(), 60_000)
+
+    test('all members start again after one has moved, and its successor has taken its first host', async () => {
+      const run = async (runbook: string, inputs: Inputs) =>
+        (await world.start(runbook, { cluster: 'demo', ...inputs })).result()
+      await run('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '1s' })
+      await (await replace({ members: ['etcd-1'], hosts: ['h1'] })).result()
+      await run('etcd-rolling-restart', { soak: '1s' })
+      await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
+    }, 300_000)
+  })
+
   describe('etcd 3.7 with five members', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.7', members: 5, spares: 3 })
