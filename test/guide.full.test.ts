@@ -78,9 +78,6 @@ test('the commands of the guide do what it says', async () => {
       }
     }
     const parts = shown.split(/…|\n/).map(comparable)
-    expect({ missing: parts.filter((part) => !comparable(printed).includes(part)), printed }).toEqual({
-      missing: [],
-      printed: expect.any(String),
-    })
+    for (const part of parts) expect(comparable(printed)).toContain(part)
   }
 }, 600_000)

@@ -152,7 +152,7 @@ run: |
       simple: 'web 80 main 6 ambiguous',
       all: {
         host: { name: 'a', address, labels, vars },
-        cluster: { name: 'cache', members: { m: 'a' }, labels: {}, vars: { master: 'main' } },
+        cluster: { name: 'cache', members: { m: 'a' }, spares: [], labels: {}, vars: { master: 'main' } },
       },
     })
   },

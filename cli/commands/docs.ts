@@ -7,7 +7,6 @@ import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { packageRoot } from '../../lab/layout.ts'
 import { suggest } from '../../dsl/util/near.ts'
-import { filesIn } from '../files/files-in.ts'
 
 /** Each page contains this text. Only such pages are overwritten. */
 const madeBy = '`quorate docs`'
@@ -25,6 +24,7 @@ the given directories. The command overwrites only its own pages.`,
   positionals: { min: 0, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
     const [page = '', another] = positionals
+    const { filesIn } = await import('../files/files-in.ts')
     const hasRunbooks = existsSync(page) && filesIn(page, /\.ya?ml$/i)?.length !== 0
     const file =
       another === undefined && !hasRunbooks ? manualPages().get(page.replace(/\.md$/, '')) : undefined

@@ -3,8 +3,6 @@ import { printProblems, problemsJson } from '../../dsl/yaml/print.ts'
 import { sortProblems } from '../../dsl/yaml/source.ts'
 import { type Command, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { withActionsBelow } from '../files/actions-below.ts'
-import { filesIn } from '../files/files-in.ts'
 
 export const lint: Command = {
   name: 'lint',
@@ -16,7 +14,8 @@ files of other programs are left out.`,
   flags: {},
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
-    const paths = [...new Set(positionals.flatMap(filesMeant))]
+    const paths = [...new Set((await Promise.all(positionals.map(filesMeant))).flat())]
+    const { withActionsBelow } = await import('../files/actions-below.ts')
     const { lintFiles } = await import('../files/lint-files.ts')
     const linted = await lintFiles(paths, withActionsBelow(positionals, environment))
     const texts = new Map(linted.flatMap((file) => [...file.texts]))
@@ -36,7 +35,8 @@ files of other programs are left out.`,
 }
 
 /** Returns the file itself, or the YAML files in a directory and below it. */
-function filesMeant(path: string): readonly string[] {
+async function filesMeant(path: string): Promise<readonly string[]> {
+  const { filesIn } = await import('../files/files-in.ts')
   const files = filesIn(path, /\.ya?ml$/i)
   if (files?.length === 0)
     throw new UsageError(`There are no YAML files in ${path}. \`quorate new NAME\` writes a runbook.`)

@@ -5,7 +5,6 @@ import { plainLine, styled } from '../view/terminal.ts'
 import type { TestResult } from '../../runbook-tests/run-tests.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { withActionsBelow } from '../files/actions-below.ts'
 import { filesCompiler } from '../files/runbook-files.ts'
 import type { LoadedTests } from '../files/test-files.ts'
 
@@ -25,6 +24,7 @@ Exit code 1 means that a test failed, 2 that a file is invalid.`,
   },
   positionals: { min: 0, max: Infinity },
   async run(invocation) {
+    const { withActionsBelow } = await import('../files/actions-below.ts')
     const { positionals, flags, terminal, environment } = invocation
     const { loadTests, testFilesOf } = await import('../files/test-files.ts')
     const { catalogue } = await import('../../activities/catalogue.ts')

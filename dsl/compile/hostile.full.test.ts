@@ -49,7 +49,10 @@ test('each hostile file is reported as a problem, and the process survives', () 
     ['? '.repeat(120_000), 'NESTED_TOO_DEEP'],
     [`a: ${'!'.repeat(200_000)}`, 'TAG'],
     [`a: ${'&x '.repeat(10_000)}`, 'YAML_SYNTAX'],
-    ['a: &a [1]\nb: &b [*a, *a]\nc: &c [*b, *b]\nd: [*c, *c]', 'ALIAS'],
+    [
+      `a: &a0 1\n${Array.from({ length: 40 }, (_, n) => `k${n}: &a${n + 1} [*a${n}, *a${n}]`).join('\n')}`,
+      'ALIAS',
+    ],
     [`a: "${'\\'.repeat(100_001)}`, 'YAML_SYNTAX'],
     [Array.from({ length: 10_000 }, (_, line) => `k${line}: 1`).join('\n'), 'MISSING'],
     [`a: ${'x'.repeat(300_000)}`, 'FILE_TOO_BIG'],

@@ -180,7 +180,8 @@ describeOnHosts('a cluster on real hosts', () => {
     const { lost } = await whileWriting(world, async () => {
       const inputs = {
         cluster: 'demo',
-        command: 'touch /run/patched; journalctl --list-boots -q | wc -l >/boots',
+        // Each boot appends a letter to /boots.
+        command: 'touch /run/patched /boots; echo "w+ /boots - - - - x" >/etc/tmpfiles.d/boots.conf',
         spares: false,
       }
       const patching = await world.start('etcd-patch-hosts', { ...inputs, soak: '1s', ask: false })
@@ -190,8 +191,8 @@ describeOnHosts('a cluster on real hosts', () => {
       await patching.result()
     })
     expect(lost).toEqual([])
-    const since = 'test ! -e /run/patched && echo $(($(journalctl --list-boots -q | wc -l) - $(cat /boots)))'
-    expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['1', '1', '1'])
+    const since = 'test ! -e /run/patched && cat /boots'
+    expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['x', 'x', 'x'])
   }, 300_000)
 
   test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { untilSound } from '../support/membership.ts'
+import { eventually } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 import { actingOn } from '../hosts/acting.ts'
 import { actionRunner } from '../support/lab-actions.ts'
@@ -30,9 +31,11 @@ function plant(path: string): string {
 test('the data that a move set aside is listed with its run, and removed once it is old and approved', async () => {
   const move = await start('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '200ms' })
   await move.result()
-  const { leftovers } = await outputsOf('etcd-clean-up')
-  expect(leftovers).toContainEqual(
-    expect.stringMatching(new RegExp(`^h1 +data +[\\d.]+ MiB .* ${move.id} +keep: it is too young`)),
+  // The run counts as open until its end is in the audit log.
+  await eventually(async () =>
+    expect((await outputsOf('etcd-clean-up'))['leftovers']).toContainEqual(
+      expect.stringMatching(new RegExp(`^h1 +data +[\\d.]+ MiB .* ${move.id} +keep: it is too young`)),
+    ),
   )
 
   const [elsewhere, ended, { workDir, environment, dataDir }] = [randomUUID(), randomUUID(), layout('h2')]

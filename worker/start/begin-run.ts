@@ -18,10 +18,10 @@ import {
   type FleetLoadRequest,
   type LoadedRun,
   type LoadRequest,
-  type Reach,
 } from '../../workflows/contract/run-api.ts'
 import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../../workflows/contract/notices.ts'
+import type { Reach } from '../../workflows/contract/plan.ts'
 import type { Channels } from '../notifications/channels.ts'
 import { admit } from '../admission/admit.ts'
 import type { Authority } from '../admission/authority.ts'

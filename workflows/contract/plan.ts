@@ -6,7 +6,6 @@ import type { RunLock } from '../../dsl/program/lock.ts'
 import type { LockHolder } from './lock.ts'
 import type { ActionCall, ActionRequest, StepProblem, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'
-import type { Reach } from './run-api.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
 
@@ -277,4 +276,14 @@ export interface PlanPorts {
   readonly breathe?: (() => Promise<void> | undefined) | undefined
   /** Shows the steps so far. Called after each step. */
   report(steps: readonly PlannedStep[]): void
+}
+
+/** Tells people which hosts a run or a plan is about. Missing in those of earlier versions. */
+export interface Reach {
+  /** The path of the worker's inventory. */
+  readonly inventory: string
+  /** Addresses by the name of the host, members first. */
+  readonly hosts: Readonly<Record<string, string>>
+  /** The number of hosts that are left out. */
+  readonly more: number
 }

@@ -24,7 +24,7 @@ import type {
   UpdateName,
 } from './ports.ts'
 import type { Announcing } from './notices.ts'
-import type { Fingerprint } from './plan.ts'
+import type { Fingerprint, Reach } from './plan.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
 
@@ -407,14 +407,4 @@ export interface StartRefusal {
 export type HolderRequest = LockAddress & {
   /** Return only after this lock is released. */
   readonly untilFree: boolean
-}
-
-/** Tells people which hosts a run or a plan is about. Missing in those of earlier versions. */
-export interface Reach {
-  /** The path of the worker's inventory. */
-  readonly inventory: string
-  /** Addresses by the name of the host, members first. */
-  readonly hosts: Readonly<Record<string, string>>
-  /** The number of hosts that are left out. */
-  readonly more: number
 }

@@ -150,7 +150,8 @@ async function checkHost(
   return [
     ...('difference' in service ? [service.difference] : []),
     ...('difference' in settings ? [settings.difference] : judged),
-    ...(config ? await checkCertificates(host, cluster, layout, config) : []),
+    // Debian's package installs a file that has only comments. A member that comes here brings its settings.
+    ...(config?.size ? await checkCertificates(host, cluster, layout, config) : []),
   ]
 }
 

@@ -7,6 +7,7 @@ import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { ifAnswered } from './errors.ts'
 import { mainCluster } from './main-cluster.ts'
+import { withKnownNames } from './member-names.ts'
 
 /** The membership that the member on a host has read through a quorum. */
 export interface HostMembership {
@@ -42,7 +43,7 @@ async function firstOfMainCluster(
       settled.find((one) => one.status === 'rejected')?.reason ??
       new Error('The call has no host. This is a mistake in Quorate.')
     )
-  const [first] = ofMainCluster(answers) ?? []
+  const [first] = ofMainCluster(withKnownNames(answers)) ?? []
   if (first) return first
   throw new ActionError(whySeveralClusters(name, answers))
 }
@@ -67,7 +68,7 @@ export async function readEveryMembership(
     const membership = await ifAnswered(etcd.endpoint(host).members(true, options))
     return membership ? [{ host, membership }] : []
   })
-  const answers = (await Promise.all(asked)).flat()
+  const answers = withKnownNames((await Promise.all(asked)).flat())
   return (ofMainCluster(answers) ?? answers).map(({ membership }) => membership)
 }
 

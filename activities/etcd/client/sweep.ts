@@ -3,6 +3,7 @@ import type { EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered } from './errors.ts'
+import { withKnownNames } from './member-names.ts'
 
 /** The answers of one member, asked on the host where it is expected. Missing answers are left out. */
 export interface SeatFacts {
@@ -94,7 +95,7 @@ function sweepOnce(
       ])
       return { ...facts, ...(version !== undefined && { clusterVersion: version }) }
     }),
-  )
+  ).then(withKnownNames)
 }
 
 /** Reads the statuses again. Keeps the earlier status of a member that does not answer. */

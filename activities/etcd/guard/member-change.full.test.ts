@@ -46,9 +46,7 @@ async function act(
     inventory: async () => inventory,
     record: unrecorded,
     hosts: () => ({
-      host: (name) => {
-        throw new Error(`nothing is to be done on ${name}`)
-      },
+      host: (name) => ({ name, run: () => Promise.reject(new Error(`${name} has no SSH server.`)) }) as never,
       ownHost: () => {
         throw new Error('No host is asked.')
       },

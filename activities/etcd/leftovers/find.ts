@@ -8,10 +8,10 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import { inspectAsItIs } from '../inspect/as-it-is.ts'
-import { type Candidate, isContinued, type LiveCluster, type ReasonToKeep, whyNeeded } from './judge.ts'
+import { type LeftoverFacts, isContinued, type LiveCluster, type ReasonToKeep, whyNeeded } from './judge.ts'
 import { readLeftovers } from './read.ts'
 
-export interface JudgedLeftover extends Candidate {
+export interface JudgedLeftover extends LeftoverFacts {
   /** The ID of its run; "" if the audit log does not have it. */
   readonly runId: string
   readonly needed: ReasonToKeep | undefined

@@ -15,7 +15,7 @@ export const reasonsToKeep = {
 
 export type ReasonToKeep = keyof typeof reasonsToKeep
 
-export interface Candidate extends LeftEntry {
+export interface LeftoverFacts extends LeftEntry {
   readonly host: string
   /** Its run may be open. For an entry without a run, any run that has left something on the host may be. */
   readonly isOfOpenRun: boolean
@@ -35,8 +35,8 @@ export interface LiveCluster {
 
 /** Returns why an entry has to stay, whatever its age. Pure. */
 export function whyNeeded(
-  one: Candidate,
-  all: readonly Candidate[],
+  one: LeftoverFacts,
+  all: readonly LeftoverFacts[],
   live: LiveCluster,
 ): ReasonToKeep | undefined {
   const { kind, holds } = one
@@ -56,7 +56,7 @@ export function whyNeeded(
  * The log that is more up to date has every committed entry of the other. Source: the Raft paper, section 5.4. A forced
  * recovery forks a cluster and keeps its ID, so only logs of one member, or of one run, are compared.
  */
-function covers(one: Candidate, other: Candidate): boolean {
+function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
   const [mine, theirs] = [one.holds?.identity, other.holds?.identity]
   if (!one.end || !other.end || one.isIncomplete || !mine || mine.clusterId !== theirs?.clusterId)
     return false
@@ -67,7 +67,7 @@ function covers(one: Candidate, other: Candidate): boolean {
 
 /** True if the live cluster has gone on from this data. */
 export const isContinued = (
-  { holds, wasRemoved }: Pick<Candidate, 'holds' | 'wasRemoved'>,
+  { holds, wasRemoved }: Pick<LeftoverFacts, 'holds' | 'wasRemoved'>,
   live: LiveCluster,
 ): boolean =>
   holds?.identity?.clusterId === live.clusterId &&

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { type Candidate, whyNeeded } from './judge.ts'
+import { type LeftoverFacts, whyNeeded } from './judge.ts'
 import { recogniser } from './recognise.ts'
 
 const key = '019b6a3e-7c1d-7a52-9e0f-5d1c2b3a4f60'
@@ -47,8 +47,8 @@ const data = (
   host: string,
   clusterId: string,
   memberId: string,
-  more: Partial<Candidate> = {},
-): Candidate => ({
+  more: Partial<LeftoverFacts> = {},
+): LeftoverFacts => ({
   host,
   kind: 'data',
   run: key,
@@ -65,7 +65,7 @@ const data = (
 })
 const upTo = (term: number, index: number) => ({ end: { term, index, commit: 0 } })
 
-test.each<[string, Candidate[], (string | undefined)[]]>([
+test.each<[string, LeftoverFacts[], (string | undefined)[]]>([
   ['the data of a member that has moved', [data('h1', 'c1', 'm1')], [undefined]],
   ['that of a member that the quorum removed', [data('h1', 'c1', 'm9', { wasRemoved: true })], [undefined]],
   ['that of a member that a recovery left behind', [data('h1', 'c1', 'm9')], ['last-copy']],

@@ -189,7 +189,7 @@ for (const [
       await run('etcd-migrate-node', { member, to: 'h4', stable: '1s' })
       expect(await sh('h4', `stat -c '%a %U:%G' ${config}`)).toBe(rights)
       // A member keeps its name, which may be that of its first host.
-      const text = (await sh('h4', `cat ${config}`)).replaceAll(`${member}=`, '').replace(/name=.*/i, '')
+      const text = (await sh('h4', `cat ${config}`)).replaceAll(`${member}=`, '').replace(/name=.*/gi, '')
       expect(text).not.toMatch(new RegExp(`\\bh1\\b|${address('h1')}\\b`))
     })
 

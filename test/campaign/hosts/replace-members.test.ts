@@ -93,6 +93,7 @@ describeOnHosts('etcd-replace-members', () => {
       await (await replace({ members: ['etcd-1'], hosts: ['h1'] })).result()
       await run('etcd-rolling-restart', { soak: '1s' })
       await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
+      expect(whoIsWhere(world).hosts).toMatchObject({ 'etcd-4': 'h1' })
     }, 300_000)
   })
 
