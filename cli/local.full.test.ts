@@ -65,8 +65,11 @@ test('no command falls back to the inventory of a running `quorate up`', async (
     [...inspect, '--local'],
     inspect,
     ['inventory', 'check'],
+    ['inventory', 'diff'],
     ['fleet', 'etcd-backup', '--clusters', '*'],
   ])
     expect(await said(...words)).toContain(`${directory}/inventory.yaml`)
+  for (const words of [['approve'], ['cancel'], ['unschedule', 'x'], ['inventory', 'forget', 'x']])
+    expect(await said(...words)).toMatch(/^Nothing was done\. The inventory here/)
   withdraw()
 }, 60_000)

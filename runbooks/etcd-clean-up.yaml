@@ -37,7 +37,7 @@ steps:
           inAdvance: '!inputs.ask'
           brief: |
             Proposed: remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}.
-            The cluster's data and its backups stay. This cannot be undone.
+            Live data and backups stay. This cannot be undone.
           message: |
             Remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}?
 
@@ -54,7 +54,7 @@ steps:
 
 outputs:
   leftovers: ${{ steps.found.lines }}
-  notListed: '${{ steps.found.more > 0 ? string(steps.found.more) + " more; run it again" : "" }}'
+  notListed: ${{ steps.found.more }}
   unknown: ${{ steps.found.unknown }}
   removed: ${{ vars.removed }}
   freedBytes: ${{ vars.freedBytes }}

@@ -14,12 +14,14 @@ export const backups: Command = {
 needs no worker, and changes nothing. PLACE and PATH are the inputs snapshotHost and snapshotPath of a restore. Exit code 1
 means that a place did not answer, or that something is broken.`,
   flags: {
+    cluster: { type: 'string', short: 'c', value: 'NAME', help: 'the same as CLUSTER' },
     inventory: { type: 'string', value: 'FILE', help: 'the inventory' },
     verify: { type: 'boolean', help: 'read every backup, and the changes after the newest' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
-  async run({ positionals: [named], flags, terminal, environment }) {
+  async run({ positionals: [first], flags, terminal, environment }) {
+    const named = first ?? flags.text('cluster')
     const { seeInventory } = await import('../files/current-inventory.ts')
     const file = inventoryFile(flags.text('inventory'), environment)
     const seen = await seeInventory(file, { flags, environment })

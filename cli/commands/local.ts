@@ -19,7 +19,7 @@ import {
 } from '../stack/local-place.ts'
 import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
-import { refuseOtherInventory } from '../files/inventory-file.ts'
+import { otherInventory, refuseOtherInventory } from '../files/inventory-file.ts'
 
 const localFlags: Command['flags'] = {
   local: { type: 'boolean', help: "use this machine's own Temporal server, worker and record" },
@@ -30,14 +30,28 @@ const localFlags: Command['flags'] = {
   },
 }
 
-/** For a command that starts runs and has no `--local`. */
-export const onOwnInventory = (command: Command): Command => ({
+/** For a command without `--local` that uses the worker or its audit log. */
+export const onOwnInventory = (command: Command, purpose: Local['purpose'] = 'starts'): Command => ({
   ...command,
   run(invocation) {
-    refuseOtherInventory(invocation.environment)
+    checkInventory(invocation, command, purpose)
     return command.run(invocation)
   },
 })
+
+/** Refuses a change, and warns of a listing, that concerns another inventory. A named run or audit log is unambiguous. */
+function checkInventory(invocation: Invocation, command: Command, purpose: Local['purpose']): void {
+  const { environment, flags, terminal } = invocation
+  const record = command.flags['record'] && (flags.text('record') ?? setting(environment, 'QUORATE_AUDIT'))
+  if (purpose === 'starts') refuseOtherInventory(environment)
+  if (namedRun(invocation, command) !== undefined || record !== undefined) return
+  if (purpose === 'continues') refuseOtherInventory(environment)
+  const conflict = otherInventory(environment)
+  if (conflict !== undefined) terminal.err(`Warning: ${conflict}`)
+}
+
+const namedRun = ({ positionals: [run] }: Invocation, { usage }: Command): string | undefined =>
+  /^\[?RUN\b/.test(usage) ? run : undefined
 
 /** Gives a command the flag `--local`. A command that names a local run needs no flag. */
 export const orLocal = (purpose: Local['purpose'], command: Command): Command => ({
@@ -46,7 +60,7 @@ export const orLocal = (purpose: Local['purpose'], command: Command): Command =>
   async run(invocation) {
     const { environment } = invocation
     const place = chosenPlace(invocation, command)
-    if (place === undefined && purpose === 'starts') refuseOtherInventory(environment)
+    if (place === undefined) checkInventory(invocation, command, purpose)
     if (place === undefined)
       return command.run(invocation).catch((error: unknown) => {
         throw withLocalRuns(error, environment)
@@ -59,17 +73,15 @@ export const orLocal = (purpose: Local['purpose'], command: Command): Command =>
   },
 })
 
-function chosenPlace(
-  { flags, positionals, environment }: Invocation,
-  command: Command,
-): LocalPlace | undefined {
+function chosenPlace(invocation: Invocation, command: Command): LocalPlace | undefined {
+  const { flags, environment } = invocation
   const given = flags.text('inventory')
   if (flags.on('local'))
     return localPlace(given ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml', environment)
   if (given !== undefined && command.flags['inventory'] === undefined)
     throw new UsageError('--inventory needs --local, because every other worker has its own inventory.')
-  const [run] = positionals
-  return run !== undefined && /^\[?RUN\b/.test(command.usage) ? placeOfRun(run, environment) : undefined
+  const run = namedRun(invocation, command)
+  return run === undefined ? undefined : placeOfRun(run, environment)
 }
 
 /** Tells a person who has looked in vain that this machine has runs of its own. */

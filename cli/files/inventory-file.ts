@@ -13,14 +13,19 @@ const namedInventory = (environment: NodeJS.ProcessEnv): string | undefined =>
 export const inventoryFile = (given: string | undefined, environment: NodeJS.ProcessEnv): string =>
   resolve(given ?? namedInventory(environment) ?? joinedUp(environment)?.inventory ?? 'inventory.yaml')
 
-/** Throws `UsageError` if a run would go to a running `quorate up` whose inventory is not the one that is named. */
-export function refuseOtherInventory(environment: NodeJS.ProcessEnv): void {
+/** Describes the conflict if the commands go to a running `quorate up` whose inventory is not the named one. */
+export function otherInventory(environment: NodeJS.ProcessEnv): string | undefined {
   const [named, up] = [namedInventory(environment), joinedUp(environment)]
-  if (named === undefined || up === undefined || realPath(named) === realPath(up.inventory)) return
-  throw new UsageError(
-    `The inventory here is ${resolve(named)}, but \`quorate up\` runs with ${up.inventory}. Nothing was started.
-For this one, use \`quorate run\` or \`quorate plan\` with --local. For the other: export QUORATE_INVENTORY=${argvText([up.inventory])}`,
-  )
+  if (named === undefined || up === undefined || realPath(named) === realPath(up.inventory)) return undefined
+  const here = `${resolve(named)}${existsSync(named) ? '' : ' (which does not exist)'}`
+  return `The inventory here is ${here}, but this command goes to \`quorate up\`, which runs with ${up.inventory}.
+For this one, add --local where the command has it. For the other: export QUORATE_INVENTORY=${argvText([up.inventory])}`
+}
+
+/** Throws `UsageError` instead of changing something under another inventory. */
+export function refuseOtherInventory(environment: NodeJS.ProcessEnv): void {
+  const conflict = otherInventory(environment)
+  if (conflict !== undefined) throw new UsageError(`Nothing was done. ${conflict}`)
 }
 
 const realPath = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path))

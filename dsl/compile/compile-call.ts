@@ -124,7 +124,7 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
     return undefined
   }
   const message = `There is no action "${name}".`
-  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size}.`
+  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size}. Custom actions are read from QUORATE_ACTIONS.`
   complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })
   return undefined
 }

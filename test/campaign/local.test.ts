@@ -179,7 +179,7 @@ test("the company's run keeps a local one out, but not once its Temporal server 
   await world.temporal.kill9()
   const diedMs = Date.now()
   const waited = begin(...ask, '--local', '--wait')
-  expect(await waited.ended).toEqual(ends(3, /It belongs to\s+another\s+Quorate[^]*Go on\?/))
+  expect(await waited.ended).toEqual(ends(3, /It\s+belongs\s+to\s+another\s+Quorate[^]*Go on\?/))
   expect(Date.now() - diedMs).toBeLessThan(150_000)
   expect(await local('approve', '--local')).toMatchObject({ code: 0 })
 

@@ -71,7 +71,12 @@ test('members with one binDir are upgraded one after another, and taken back', a
   const [a, b] = [old.version, next.version]
   await lab.act('etcd.binary.stage', { version: b })
   expect(readdirSync(join(root, 'versions'))).toEqual([b])
-  expect(readdirSync(join(root, 'versions', b)).toSorted()).toEqual(['etcd', 'etcdctl', 'etcdutl'])
+  expect(readdirSync(join(root, 'versions', b)).toSorted()).toEqual([
+    '.quorate-staged',
+    'etcd',
+    'etcdctl',
+    'etcdutl',
+  ])
   expect(await upgrade('h1')).toEqual([b, a, a])
   expect(await upgrade('h2')).toEqual([b, b, a])
   expect(await takeBack('h2')).toEqual([b, a, a])

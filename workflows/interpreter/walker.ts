@@ -90,17 +90,19 @@ export class Walker {
     const direction = this.#direction.always(thrown !== undefined && !(thrown instanceof RescueNeeded))
     const walker = new Walker(this.#run, direction)
     outline.addPart(context.path, 'always', steps, part)
+    let status: 'done' | 'failed' = 'done'
     for (const step of steps) {
       try {
         await walker.walk([step], part)
       } catch (error) {
         if (!(error instanceof AlwaysStepFailed)) throw error
         const { path } = contextOf(step, part)
-        outline.mark(path, { status: 'failed', note: error.message, endedMs: ports.now() })
+        status = 'failed'
+        outline.mark(path, { status, note: error.message, endedMs: ports.now() })
         report(direction.phase)
       }
     }
-    outline.mark(part.path, { status: 'done' })
+    outline.mark(part.path, { status })
   }
 
   /** Performs a step, and its `rescue` steps if the step or a step in it failed for good. */

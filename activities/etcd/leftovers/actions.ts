@@ -12,6 +12,7 @@ import { readOutput } from '../host/ask.ts'
 import { findLeftovers } from './find.ts'
 import { reasonsToKeep } from './judge.ts'
 import { leftoverKinds } from './recognise.ts'
+import { listed } from '../../../dsl/util/near.ts'
 import { alignedLines } from '../../../dsl/util/text.ts'
 
 const choice = z.strictObject({
@@ -172,7 +173,9 @@ const sizeOf = (items: readonly Leftover[]): number =>
 
 function summaryOf(items: readonly Leftover[]): string {
   const kinds = leftoverKinds.filter((kind) => items.some((one) => one.kind === kind))
-  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} with ${bytesText(sizeOf(items))} (${kinds.join(', ')})`
+  const hosts = [...new Set(items.flatMap(({ kind, host }) => (kind === 'data' ? [host] : [])))]
+  const named = kinds.map((kind) => (kind === 'data' ? `old data on ${listed(hosts, 3)}` : kind))
+  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} with ${bytesText(sizeOf(items))} (${named.join('; ')})`
 }
 
 function tableOf(items: readonly Leftover[]): string[] {
@@ -186,7 +189,7 @@ function tableOf(items: readonly Leftover[]): string[] {
       `${kind === 'jobs' ? 'over ' : ''}${elapsed(ageMs)}`,
       run || (kind === 'jobs' ? 'ended runs' : 'unknown'),
       keep === '' ? 'remove' : `keep: ${reasons[keep]}`,
-      path,
+      kind === 'jobs' ? `${path}/*` : path,
     ])
   return rows.length === 0
     ? []

@@ -226,7 +226,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
       [
         'a certificate does not name the address',
         () => nameHosts('other.test'),
-        /server\.crt does not name other\.test/,
+        /server\.crt on h3 does not name other\.test/,
       ],
       [
         'there are no certificates',

@@ -43,6 +43,9 @@ describeOnHosts('`quorate inventory discover`', () => {
   const sh = (host: string, script: string) => shell(lab, host, script)
   const at = (host: string) => `ops@${lab.host(host).address}`
   const trust = () => [
+    // The settings of this machine would choose the transport.
+    '--ssh-config',
+    '/dev/null',
     '--inventory',
     file,
     '--identity',
@@ -140,7 +143,7 @@ describeOnHosts('`quorate inventory discover`', () => {
     const known = join(file, '../known_hosts')
     const answer = (...typed: readonly string[]) =>
       quorate(
-        ['inventory', 'discover', at('h1'), ...trust().slice(0, 4), '--known-hosts', known],
+        ['inventory', 'discover', at('h1'), ...trust().slice(0, 6), '--known-hosts', known],
         {},
         [],
         typed,

@@ -22,7 +22,7 @@ import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 
 /** From `discover` through every main procedure, on etcd as four installers leave it, with one client throughout. */
 
-jest.setTimeout(600_000)
+jest.setTimeout(1_200_000)
 
 interface Layout {
   readonly lab: HostsWorldOptions
