@@ -70,6 +70,7 @@ const SOURCES = [
   'worker',
   'client',
   'chatops',
+  'console',
   'scripts',
   'cli',
   'lab',

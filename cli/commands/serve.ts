@@ -16,7 +16,7 @@ export const serve: Command = {
 Without a login it listens on this machine only, and whoever opens the printed link acts as you. With QUORATE_OIDC_ISSUER
 people log in, and the console signs for them. \`quorate docs console\` has the settings. \`quorate up\` has a console of its own.`,
   flags: {
-    port: { type: 'string', value: 'N', help: 'the port (default 8235); 0 takes any free port' },
+    port: { type: 'string', value: 'N', help: 'the port (default 8236); 0 takes any free port' },
     host: {
       type: 'string',
       value: 'ADDRESS',
@@ -28,7 +28,7 @@ people log in, and the console signs for them. \`quorate docs console\` has the 
   positionals: { min: 0, max: 0 },
   async run(invocation) {
     const { flags, terminal, environment } = invocation
-    const [port, host] = [portOf(flags, 8235), bareAddress(flags.text('host') ?? '127.0.0.1')]
+    const [port, host] = [portOf(flags, 8236), bareAddress(flags.text('host') ?? '127.0.0.1')]
     const { consoleFiles, loginByOidc, loginByToken } = await import('../console.ts')
     const oidc = await loginByOidc(environment)
     if (oidc === undefined && !isLoopback(host))

@@ -46,7 +46,7 @@ spec:
             - { name: {{ $name | quote }}, value: {{ $value | quote }} }
             {{- end }}
           ports:
-            - { name: http, containerPort: 8235 }
+            - { name: http, containerPort: 8236 }
           startupProbe: { httpGet: { path: /healthz, port: http }, periodSeconds: 5, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /healthz, port: http }, timeoutSeconds: 10, failureThreshold: 6 }
           resources: {{ toJson .Values.console.resources }}
