@@ -107,9 +107,11 @@ export function startWriter(options: WriterOptions): Writer {
     async verify(endpoint) {
       const client = connect(endpoint, tls)
       try {
+        // Writes that are acknowledged during the read may be missing from it.
+        const expected = [...acknowledged]
         const found = await client.revisions(prefix)
-        const lost = [...acknowledged].filter(([key, revision]) => found.get(key) !== revision)
-        return { acknowledged: acknowledged.size, lost: lost.map(([key]) => key) }
+        const lost = expected.filter(([key, revision]) => found.get(key) !== revision)
+        return { acknowledged: expected.length, lost: lost.map(([key]) => key) }
       } finally {
         client.close()
       }

@@ -213,7 +213,7 @@ test('a dead member is replaced though its host kept the backups', async () => {
     input,
   ])
   expect(await local('run', 'etcd-replace-member', '--local', '--cluster', 'demo', ...inputs)).toEqual(
-    ends(0, /one/),
+    ends(0, /replace-member-demo-\w+[^]* done /),
   )
   expect(await membersNow(world)).toHaveLength(3)
 })
