@@ -6,12 +6,12 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from '@jest/globals'
 
-// A short command spends most of its time on loading code, so the amount is limited here.
+// A short command spends most of its time loading code, so these tests limit how much is loaded.
 
 test('`--help` loads one file of code, without any package', async () => {
   const { packages, parts, bytes } = await loadedBy(['--help'])
   expect(packages).toEqual([])
-  // The entry, the code, and the helpers of the bundler, which the S3 client shares.
+  // The entry point, the code, and the bundler's helpers, which are shared with the S3 client.
   expect(parts).toBe(3)
   expect(bytes).toBeLessThan(350_000)
 })
@@ -40,15 +40,24 @@ test('`run` loads the client for Temporal from a few files', async () => {
   }
 })
 
+test('the bill of materials lists bundled and installed packages, and no tools', () => {
+  const { components } = JSON.parse(readFileSync(resolve('dist/sbom.cdx.json'), 'utf8'))
+  const names = components.map(({ name }: { name: string }) => name)
+  const noticed = readFileSync(resolve('dist/NOTICES.txt'), 'utf8').match(/(?<=^==== )\S+/gm) ?? []
+  const shipped = ['@temporalio/worker', 'openid-client', 'ssh2', 'asn1', ...noticed]
+  expect(shipped.filter((name) => !names.includes(name))).toEqual([])
+  expect(names).not.toContain('jest')
+})
+
 interface Loaded {
   /** The files from node_modules. */
   readonly packages: readonly string[]
-  /** The number of files from dist/command, and their size. */
+  /** The number of files from dist/command. `bytes` is their total size. */
   readonly parts: number
   readonly bytes: number
 }
 
-/** Runs a command, and returns what Node loaded for it. */
+/** Runs a command and returns the files that Node loaded for it. */
 async function loadedBy(
   args: readonly string[],
   settings: Readonly<Record<string, string>> = {},

@@ -1,10 +1,11 @@
 // Bundles the command, the worker and `quorate/client` into few files. They start faster so, and the package contains
-// the versions that were tested. Also writes the specs of all actions, and the licences of the bundled packages.
+// the versions that were tested. Also writes the action specs, the licence notices and the bill of materials.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { noticesFor } from './notices.mjs'
+import { billOfMaterials } from './bill-of-materials.mjs'
+import { noticesFor, packagesOf } from './notices.mjs'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 const dist = join(root, 'dist')
@@ -78,6 +79,7 @@ const built = await Promise.all([
     entryPoints: [main],
     outdir: 'dist/command',
     splitting: true,
+    minifySyntax: true,
     // This build of yaml has ES modules, so esbuild can drop unused code. The build for Node is CommonJS.
     alias: { yaml: './node_modules/yaml/browser/index.js' },
     external: shared.external.filter((name) => !inCommand.includes(name)),
@@ -100,4 +102,6 @@ const built = await Promise.all([
 const [, map] = /sourceMappingURL=.*base64,(.*)/.exec(readFileSync(join(dist, 'workflow-bundle.js'), 'utf8'))
 const { sources } = JSON.parse(Buffer.from(map, 'base64').toString())
 const files = [...sources, ...built.flatMap(({ metafile }) => Object.keys(metafile.inputs))]
-writeFileSync(join(dist, 'NOTICES.txt'), noticesFor(root, files))
+const bundled = packagesOf(files)
+writeFileSync(join(dist, 'NOTICES.txt'), noticesFor(root, bundled))
+writeFileSync(join(dist, 'sbom.cdx.json'), `${JSON.stringify(billOfMaterials(root, bundled), null, 2)}\n`)

@@ -2,12 +2,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** `files` are the bundled files, relative to `root`. Throws for a package that names no licence. */
-export function noticesFor(root, files) {
-  const directories = files.flatMap(
-    (file) => /\bnode_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],
-  )
-  const notices = [...new Set(directories)].map((directory) => noticeOf(join(root, directory)))
+/** Returns the directories of the packages that contain these files. */
+export const packagesOf = (files) => [
+  ...new Set(
+    files.flatMap((file) => /\bnode_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(file) ?? []),
+  ),
+]
+
+/** `directories` are relative to `root`. Throws if a package has no licence. */
+export function noticesFor(root, directories) {
+  const notices = directories.map((directory) => noticeOf(join(root, directory)))
   return `The files in this directory contain code of the packages below.\n\n${[...new Set(notices)].toSorted().join('\n\n')}\n`
 }
 
